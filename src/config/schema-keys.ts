@@ -61,7 +61,7 @@ function describeType(schema: JsonSchema): string {
   if (schema.enum !== undefined) return `one of ${schema.enum.join(', ')}`;
   if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'a value in one of several forms';
   const describe = typeDescribers[schema.type ?? ''];
-  if (describe === undefined) throw new Error(`the documentation has no words for a key of type ${String(schema.type)}`);
+  if (describe === undefined) throw new Error(`no description is defined for configuration keys of type ${String(schema.type)}`);
   return describe(schema);
 }
 

@@ -71,7 +71,7 @@ const keysSchema = z.strictObject({
         .enum(guestPolicies)
         .default('migrate')
         .describe(
-          'What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot be moved as configured has the same effect. See `docs/guests.md` for how to choose.',
+          'What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot be moved as configured blocks its node in the same way. See `docs/guests.md` for how to choose.',
         ),
       by_tag: z
         .record(z.string(), z.enum(guestPolicies))
@@ -187,7 +187,7 @@ const keysSchema = z.strictObject({
   new_kernel: enumKey(
     ['boot', 'try', 'try-or-block'],
     'boot',
-    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`: like `try`, but such a node keeps the run from starting. A pinned kernel stays pinned.',
+    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`: like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.',
   ),
   timer: enumKey(
     ['any-plan', 'approved-plans'],
@@ -218,7 +218,7 @@ const keysSchema = z.strictObject({
   repair_dpkg: enumKey(
     ['own', 'always', 'never'],
     'own',
-    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: whatever was interrupted. `never`: leave the repair to you.',
+    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to you.',
   ),
   clean_up: enumKey(
     cleanUpModes,
@@ -236,17 +236,17 @@ const keysSchema = z.strictObject({
   ),
   deactivate_proxlb: booleanKey(
     false,
-    'Stop ProxLB during the run, and start it again at the end. Otherwise a running ProxLB keeps a run from starting, because it would move guests at the same time.',
+    'Stop ProxLB during the run, and start it again at the end. If this is false, proxroll refuses to start a run while ProxLB is running, because both would move guests at the same time.',
   ),
   deactivate_rebalance: booleanKey(
     false,
-    'Switch off automatic rebalancing of the HA manager (`crs: ha-auto-rebalance` in datacenter.cfg, Proxmox VE 9.2) during the run, and restore it at the end. Otherwise it keeps a run from starting if HA is in use, because it would move guests at the same time.',
+    'Switch off automatic rebalancing of the HA manager (`crs: ha-auto-rebalance` in datacenter.cfg, Proxmox VE 9.2) during the run, and restore it at the end. If this is false, proxroll refuses to start a run while rebalancing is enabled and HA is in use, because both would move guests at the same time.',
   ),
   harmless_ceph_checks: z
     .array(z.string().regex(/^[A-Z][A-Z0-9_]*$/, 'must be the code of a health check, such as POOL_NO_REDUNDANCY'))
     .default([])
     .describe(
-      'Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that never do. Ceph errors, OSDs that are down and placement groups that are not clean always stop it.',
+      'Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that proxroll always treats as harmless. Ceph errors, OSDs that are down and placement groups that are not clean always stop a run.',
     ),
   hold_paths: holdPathsSchema
     .default(['/etc/proxroll/hold'])
@@ -350,7 +350,7 @@ const keysSchema = z.strictObject({
       ),
       upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
       reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
-      run: minutesKey(1440, 'Time after which a run starts no further node (pauses are not counted)'),
+      run: minutesKey(1440, 'Time after which a run does not begin work on another node (pauses are not counted)'),
       rejoin: minutesKey(
         20,
         'Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its guests is not counted)',
@@ -387,7 +387,7 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
     if (why !== undefined && path[0] !== 'excluded_nodes' && path[0] !== 'reboot_by_node') addSchemaIssue(context, path, why);
   }
   if (upgrade === 'none' && reboot === 'never')
-    addSchemaIssue(context, 'reboot', 'is never and upgrade is none, so a run would do nothing: change one of them');
+    addSchemaIssue(context, 'reboot', 'is set to never and upgrade is set to none, so a run would do nothing: change one of them');
   if (upgrade_also.length > 0 && upgrade !== 'security')
     addSchemaIssue(context, 'upgrade_also', `has no effect with upgrade: ${upgrade}. Remove it, or set upgrade: security`);
 });

@@ -125,7 +125,8 @@ class SecretReader {
 
   async address(key: readonly string[], value: string | SecretSource): Promise<string> {
     const url = await this.text(key, value);
-    if (typeof value !== 'string' && url !== '' && !/^https?:\/\/[^/\s]+/.test(url)) this.#markUnusable(key, 'is not an address');
+    if (typeof value !== 'string' && url !== '' && !/^https?:\/\/[^/\s]+/.test(url))
+      this.#markUnusable(key, 'is not an http:// or https:// URL');
     return url;
   }
 }

@@ -51,7 +51,7 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
     obstacles.push({
       check: 'boot-loader',
       severity: 'warning',
-      what: `an EFI partition of ${node} is missing, and it boots only from the others`,
+      what: `an EFI partition of ${node} is missing, so the node can only boot from the remaining ones`,
       seen: `listed, but missing: ${formatList(gone.map(({ uuid }) => uuid))}`,
       next: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
     });

@@ -30,7 +30,7 @@ export type DisruptionVerdict =
 export function assessDisruption(dependencies: readonly QueryResult<Dependency>[]): DisruptionVerdict {
   const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
     if (dependency.known) return findObjections(dependency.value);
-    return [{ why: `it is unknown what depends on it: ${dependency.why}`, fix: 'fix that', transient: true }];
+    return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'resolve that error', transient: true }];
   });
   if (objections.length === 0) return { kind: 'proceed' };
   return {
@@ -63,13 +63,13 @@ function findObjections(dependency: Dependency): readonly DisruptionObjection[] 
       const { peers } = dependency;
       // If there is no other name server, the DNS outage is unavoidable, so it is allowed.
       if (peers.length === 0 || peers.some(({ answers }) => answers)) return [];
-      const why = `no other name server answers (${peers.map(({ address }) => address).join(', ')}), and it runs DNS`;
+      const why = `it is a DNS server, and no other name server answers (${peers.map(({ address }) => address).join(', ')})`;
       return [{ why, fix: 'bring another name server back', transient: true }];
     }
     case 'backup-server': {
       if (dependency.runningTasks === 0) return [];
       const why = `its backup server is running ${pluralize(dependency.runningTasks, 'task')}`;
-      return [{ why, fix: 'wait until that has ended', transient: true }];
+      return [{ why, fix: 'wait until the backup server is idle', transient: true }];
     }
     case 'network':
       return dependency.outage === undefined ? [] : [dependency.outage];

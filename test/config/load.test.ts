@@ -23,7 +23,7 @@ const rejected: readonly [obligation: string, text: string, problems: readonly s
   [
     'a key from another group',
     'drain: auto\nroot_used_percent: 90\n',
-    ['/c.yaml:2:1: unknown key root_used_percent: it is called limits.root_used_percent'],
+    ['/c.yaml:2:1: unknown key root_used_percent: the correct key is limits.root_used_percent'],
   ],
   [
     'a mistyped key in a group',
@@ -52,10 +52,10 @@ machines:
     [
       '/c.yaml:3:14: machines.a.kind must be one of pbs, omv, linux, unifi, not "nas"',
       '/c.yaml:4:14: machines.b.kind needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest',
-      '/c.yaml:5:36: machines.c.host is not for a guest: remove it, or write `ssh: USER@ADDRESS`',
+      '/c.yaml:5:36: machines.c.host cannot be used for a guest: remove it, or write `ssh: USER@ADDRESS`',
       '/c.yaml:6:27: machines.d.vmid needs the name of the guest as well, because VMIDs get reused: `name: NAME`',
       '/c.yaml:7:38: unknown key machines.e.usr: did you mean machines.e.user?',
-      '/c.yaml:8:48: machines.f.snapshot is only for a guest: remove it',
+      '/c.yaml:8:48: machines.f.snapshot can only be used for a guest: remove it',
       '/c.yaml:9:27: machines.g.host is the same machine as machines.f: remove one of them',
       '/c.yaml:10:27: machines.h.vmid is the same machine as guests.patch.110: remove one of them',
       '/c.yaml:11:27: machines.i.host is the same machine as guests.patch.120: remove one of them',
@@ -94,7 +94,7 @@ machines:
   [
     'a run that would do nothing',
     'upgrade: none\nreboot: never\n',
-    ['/c.yaml:2:9: reboot is never and upgrade is none, so a run would do nothing: change one of them'],
+    ['/c.yaml:2:9: reboot is set to never and upgrade is set to none, so a run would do nothing: change one of them'],
   ],
   [
     'a key that counts only with another',
@@ -123,7 +123,7 @@ machines:
   [
     'a fence around a config that was copied from a page: once',
     '```yaml\ndrain: auto\nlimits:\n  root_used_percent: 90\n```\n',
-    ['/c.yaml:1:1: a Markdown fence (```) is not part of the file: remove this line, and the one at the other end'],
+    ['/c.yaml:1:1: a Markdown fence (```) is not part of the file: remove both the opening and the closing fence'],
   ],
   [
     'a letter of another encoding in a key or a value',

@@ -119,7 +119,7 @@ test('what is no address must be named without repeating it', async () => {
   const { problems } = await read('  channel: { kind: discord, url: { env: HOOK } }', { env: { HOOK: 'hunter2-is-no-address' } });
   assert.deepEqual(
     problems.map(({ what }) => what),
-    ['is not an address'],
+    ['is not an http:// or https:// URL'],
   );
 });
 

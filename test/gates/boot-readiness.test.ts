@@ -266,7 +266,7 @@ test('refuses partitions without the kernel, and warns of one that is gone', () 
     ...finding(
       'boot-loader',
       'warning',
-      'an EFI partition of pve2 is missing, and it boots only from the others',
+      'an EFI partition of pve2 is missing, so the node can only boot from the remaining ones',
       'listed, but missing: C',
       'on pve2: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION',
     ),

@@ -37,13 +37,17 @@ const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[
   [
     'waits while no other name server answers',
     { kind: 'dns', peers: [peer('192.0.2.2', false), peer('192.0.2.3', false)] },
-    { kind: 'wait', why: 'no other name server answers (192.0.2.2, 192.0.2.3), and it runs DNS', fix: 'bring another name server back' },
+    {
+      kind: 'wait',
+      why: 'it is a DNS server, and no other name server answers (192.0.2.2, 192.0.2.3)',
+      fix: 'bring another name server back',
+    },
   ],
   ['allows an idle backup server', { kind: 'backup-server', runningTasks: 0 }, proceed],
   [
     'waits for a busy backup server',
     { kind: 'backup-server', runningTasks: 2 },
-    { kind: 'wait', why: 'its backup server is running 2 tasks', fix: 'wait until that has ended' },
+    { kind: 'wait', why: 'its backup server is running 2 tasks', fix: 'wait until the backup server is idle' },
   ],
   ['allows a switch that cuts nothing off', { kind: 'network' }, proceed],
   [
@@ -61,8 +65,8 @@ test('allows a machine that provides nothing', () => assert.deepEqual(assessDisr
 test('does not proceed while a dependency is unknown', () => {
   assert.deepEqual(assessDisruption([unknownValue('no answer')]), {
     kind: 'wait',
-    why: 'it is unknown what depends on it: no answer',
-    fix: 'fix that',
+    why: 'cannot determine what depends on it: no answer',
+    fix: 'resolve that error',
   });
 });
 
@@ -72,7 +76,7 @@ test('names every objection, and refuses if one of them is lasting', () => {
     {
       kind: 'refuse',
       why: 'its backup server is running 1 task; it serves the disks of vm 101',
-      fix: 'wait until that has ended; shut those guests down or move their disks',
+      fix: 'wait until the backup server is idle; shut those guests down or move their disks',
     },
   );
 });

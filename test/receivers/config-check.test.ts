@@ -80,7 +80,7 @@ test('config check must name each secret that cannot be had or lies open, with i
       '8:54: receivers.g.token: the service has no credential none: add LoadCredential=none to it with: systemctl edit proxroll',
       `9:54: receivers.h.token: ${folder}/empty is empty`,
       `10:54: receivers.i.token: ${folder} cannot be read (EISDIR)`,
-      '11:23: receivers.j.url: is not an address',
+      '11:23: receivers.j.url: is not an http:// or https:// URL',
     ]
       // The column follows from the length of the port.
       .map((line) => line.replace(/:54:/, `:${`  d: { kind: ntfy, server: "${services.origin}", topic: t, `.length + 1}:`)),

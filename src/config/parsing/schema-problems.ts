@@ -285,5 +285,5 @@ function suggestOtherLocation(group: readonly string[], key: string, allowedKeys
   const nestedKey = keys.find(({ path }) => path.length > 1 && path.join('.') === key);
   if (nestedKey !== undefined) return `write \`${nestedKey.path.join(': { ')}: …${' }'.repeat(nestedKey.path.length - 1)}\``;
   const other = keys.find(({ path }) => path[path.length - 1] === key);
-  return other === undefined ? undefined : `it is called ${other.path.join('.')}`;
+  return other === undefined ? undefined : `the correct key is ${other.path.join('.')}`;
 }

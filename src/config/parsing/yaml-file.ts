@@ -65,7 +65,8 @@ export function parseYamlWithPositions(
   } catch (error) {
     if (error instanceof RangeError) return { problems: [{ ...findExcessiveNesting(text), what: 'the YAML is nested too deeply here' }] };
     // The library throws this if expanding the aliases would use too much memory.
-    if (error instanceof ReferenceError) return { problems: [{ what: `is not usable YAML: ${stripSourceFromYamlError(error.message)}` }] };
+    if (error instanceof ReferenceError)
+      return { problems: [{ what: `cannot be read as YAML: ${stripSourceFromYamlError(error.message)}` }] };
     throw error;
   }
 }

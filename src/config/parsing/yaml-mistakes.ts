@@ -22,7 +22,7 @@ const followOnErrorCodes: ReadonlySet<string> = new Set(['UNEXPECTED_TOKEN', 'MU
 /** Finds a Markdown code fence, which users copy along with an example from a web page or a chat. */
 export function findMarkdownFence(text: string): SyntaxProblem | undefined {
   const line = text.split('\n').findIndex((candidate) => /^ {0,3}```/.test(candidate));
-  const what = 'a Markdown fence (```) is not part of the file: remove this line, and the one at the other end';
+  const what = 'a Markdown fence (```) is not part of the file: remove both the opening and the closing fence';
   return line < 0 ? undefined : { line: line + 1, column: 1, what };
 }
 
@@ -85,7 +85,7 @@ function describeParserError(code: string, message: string, row: string, before:
       ? 'put each key on its own line, without a comma'
       : 'there are two colons in this line: put the value in quotes, or the keys in { }';
   if (message.startsWith('Block collections are not allowed within flow'))
-    return 'a comma is missing before this: put one between two entries';
+    return 'a comma is missing before this entry: separate entries with commas';
   if (message.startsWith('Missing closing')) return 'this quote is never closed';
   if (message.startsWith('Unexpected scalar at node end') && /['"]$/.test(before))
     return 'there is text after the closing quote: remove it, or put the whole text in the other kind of quotes';

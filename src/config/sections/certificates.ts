@@ -108,9 +108,17 @@ export const certificateSchema = z
   })
   .superRefine(({ names, npm, files }, context) => {
     if ((npm === undefined) === (files === undefined))
-      addSchemaIssue(context, 'names', 'needs either `npm` (Nginx Proxy Manager) or `files` (any other server) beside it');
+      addSchemaIssue(
+        context,
+        'names',
+        'needs either `npm` (Nginx Proxy Manager) or `files` (any other server) in the same entry, to say where the certificate is installed',
+      );
     if (files !== undefined && names.every((name) => name.startsWith('*')))
-      addSchemaIssue(context, 'names', 'needs a name without *, to check which certificate clients get');
+      addSchemaIssue(
+        context,
+        'names',
+        'needs at least one name that is not a wildcard, so that proxroll can check which certificate clients get',
+      );
   });
 
 export type CertificateConfig = z.infer<typeof certificateSchema>;

@@ -77,15 +77,15 @@ const linuxMachineSchema = z
     const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
     const isGuest = machine.vmid !== undefined;
     if (!isGuest && machine.host === undefined) addIssue('kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
-    else if (isGuest && machine.host !== undefined) addIssue('host', 'is not for a guest: remove it, or write `ssh: USER@ADDRESS`');
+    else if (isGuest && machine.host !== undefined) addIssue('host', 'cannot be used for a guest: remove it, or write `ssh: USER@ADDRESS`');
     else if (isGuest) {
       if (machine.name === undefined) addIssue('vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
-      if (machine.port !== undefined) addIssue('port', 'is not for a guest: write `ssh: USER@ADDRESS:PORT`');
-      if (machine.user !== undefined) addIssue('user', 'is not for a guest: write `ssh: USER@ADDRESS`');
+      if (machine.port !== undefined) addIssue('port', 'cannot be used for a guest: write `ssh: USER@ADDRESS:PORT`');
+      if (machine.user !== undefined) addIssue('user', 'cannot be used for a guest: write `ssh: USER@ADDRESS`');
     } else {
-      if (machine.ssh !== undefined) addIssue('ssh', `is only for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
-      if (machine.name !== undefined) addIssue('name', 'is only for a guest: remove it');
-      if (machine.snapshot !== false) addIssue('snapshot', 'is only for a guest: remove it');
+      if (machine.ssh !== undefined) addIssue('ssh', `can only be used for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
+      if (machine.name !== undefined) addIssue('name', 'can only be used for a guest: remove it');
+      if (machine.snapshot !== false) addIssue('snapshot', 'can only be used for a guest: remove it');
     }
   });
 

@@ -198,7 +198,7 @@ export interface LockHolder {
 /** Returns the node with this name. A missing node is a bug in the caller. */
 export function getNodeOrThrow(cluster: ClusterState, name: string): NodeFacts {
   const node = cluster.nodes.find((candidate) => candidate.name === name);
-  if (node === undefined) throw new Error(`the snapshot has no node ${name}`);
+  if (node === undefined) throw new Error(`the cluster state has no node named ${name}`);
   return node;
 }
 

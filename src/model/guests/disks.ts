@@ -74,7 +74,7 @@ export function findDiskCopyObstacles(
       .filter(() => snapshots.length === 0 || !live)
       .map(
         (disk) =>
-          `${disk.key} is on a storage that ${snapshots.length > 0 ? 'cannot be copied with its snapshots' : 'cannot be copied from'} (${disk.storage ?? ''})`,
+          `${disk.key} is on a storage that ${snapshots.length > 0 ? 'does not support copying disks with snapshots' : 'does not support copying disks to another node'} (${disk.storage ?? ''})`,
       ),
   ];
 }

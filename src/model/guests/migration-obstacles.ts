@@ -79,7 +79,7 @@ export function findTargetNodeObstacles(node: NodeFacts, cluster: ClusterState, 
   if (!node.online) return ['it is offline'];
   if (!node.host.answered) return [`it does not answer over ssh (${node.host.why})`];
   const { hold } = node.host.facts;
-  if (!hold.known) return [`it is unknown whether somebody put it on hold (${hold.why})`];
+  if (!hold.known) return [`cannot check whether it is on hold (${hold.why})`];
   if (hold.value !== 'none') return [`it is on hold (${hold.value.path})`];
   const networkProblem = checkMigrationNetwork(node.host.facts, cluster);
   if (networkProblem !== undefined) return [networkProblem];
