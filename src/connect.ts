@@ -70,7 +70,7 @@ export async function connect(
     clock,
     onCommand: createCommandLogger(log),
   });
-  // The Proxmox VE check is skipped for local commands on a machine with saved runs. That machine is a node, even if its tools are
+  // Commands that only need saved runs skip the Proxmox VE check if runs exist here. This machine is then a node, even if its tools are
   // broken in the middle of an upgrade.
   if (scope === 'cluster' || !existsSync(`${stateFolder}/runs`))
     await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
