@@ -14,7 +14,7 @@ import { InvalidConfigError, CommandRefusedError } from './errors.ts';
 
 export interface ErrorExplanation {
   readonly what: string;
-  /** This is the evidence. It is empty if `what` says everything. */
+  /** The evidence, such as a command's output. Empty if there is nothing to add to `what`. */
   readonly seen: string;
   readonly next: string;
   readonly exit: ExitCode;
@@ -91,7 +91,7 @@ function explainShellFailure(error: ShellError): ErrorExplanation {
   return { what: `${error.host} ${what}`, seen: error.message, next, exit: Exit.blocked };
 }
 
-/** Explains file system errors. A missing file in our own state folder is left out, because that would be a bug. */
+/** Explains file system errors. Returns `undefined` for a missing file under /var/lib/proxroll, which is reported as a bug instead. */
 function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code, path, message } = error as NodeJS.ErrnoException;

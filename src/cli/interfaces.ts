@@ -77,7 +77,7 @@ export interface CliEnvironment {
   appendText(file: string, text: string): Promise<void>;
   /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
-  /** The two processes behind the web page use these hooks. */
+  /** Hooks for the two web UI processes: the web server, and the root helper that performs the requested actions. */
   readonly page: PageProcessHooks;
   /** Performs a whole run on the simulated cluster, and shows it on `watcher` slowly enough to be followed. */
   demo(options: DemoOptions, watcher: RunView): Promise<RunCommandOutcome>;
@@ -127,9 +127,9 @@ export interface CliActions {
   approve(digest: string | undefined): Promise<void>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
-  /** Sends the plan of the upcoming run, if one is given, and records that this start needs no further announcement. */
+  /** Sends the plan of the upcoming run, if one is given, and records that the timer start at `startsMs` has been announced. */
   announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly snapshot: ClusterState }): Promise<void>;
-  /** Discovers the cluster and builds a plan like `plan` does, but through a read-only shell. */
+  /** Discovers the cluster and builds a plan like the `plan` method, but through a read-only shell. */
   observe(): Promise<PlanResult>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
@@ -146,7 +146,7 @@ export interface CliActions {
   isServiceActive(): Promise<boolean>;
   /** Returns the newest run and every unfinished or damaged one, oldest first. */
   readRuns(): Promise<readonly StoredRun[]>;
-  /** Applies `take` to every saved run, oldest first. Only one run is in memory at a time. */
+  /** Applies `transform` to every saved run, oldest first. Only one run is in memory at a time. */
   mapRuns<T>(transform: (run: StoredRun) => T): Promise<readonly T[]>;
   /**
    * Resolves a run id, its prefix or suffix, or `latest` to the full id.
@@ -254,7 +254,7 @@ export interface CliActions {
 export interface PageStatus {
   /** The state is `broken` if the page is turned on but nothing listens on its port. */
   readonly state: 'on' | 'off' | 'broken';
-  /** This is the URL that users open. */
+  /** The URL that users open. */
   readonly address: string;
   /** Explains why the page does not answer at `address` although it answers on localhost. */
   readonly silence?: string;
@@ -290,7 +290,7 @@ export type RunCommandOutcome =
 
 export type StoredRun =
   | { readonly kind: 'read'; readonly state: RunState }
-  /** For a damaged journal, `before` is the state that its intact entries add up to. */
+  /** For a damaged journal, `before` is the run's state up to the first damaged line. */
   | { readonly kind: 'damaged'; readonly run: string; readonly detail: string; readonly before?: RunState };
 
 export type FollowResult =

@@ -35,10 +35,10 @@ export function createPlainLogView(terminal: Terminal, debug: boolean): RunView 
   };
 }
 
-/** This is more log lines than a frame ever shows. */
+/** The number of recent log lines to keep, which is more than the live view ever displays. */
 const maxBufferedLines = 50;
 
-/** Writes at most once for each event or tick, and only if the frame has changed. */
+/** Redraws the run's status in place on a terminal, at most once per event or tick, and only if the content has changed. */
 export class LiveView implements RunView {
   #state: RunState | undefined;
   #earlier: readonly RunState[] = [];

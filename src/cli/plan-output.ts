@@ -12,7 +12,7 @@ import type { CliActions } from './interfaces.ts';
 import { Exit } from './exit-codes.ts';
 import { CommandRefusedError } from './errors.ts';
 
-/** Refreshing can take a while, and without this notice the command would seem to hang. */
+/** Refreshing package lists can take a while, and without this notice the command would seem to hang. */
 export function formatRefreshNotice(machines: number): string {
   return `Refreshing the package lists of ${pluralize(machines, 'machine')} …`;
 }

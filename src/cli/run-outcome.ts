@@ -76,7 +76,10 @@ export function formatLocalRebootNotice(state: RunState): string {
   return `${state.node} is rebooting, which ends this session. The run continues automatically; check it afterwards: proxroll status`;
 }
 
-/** Decides from the journal alone. A process that started after the reboot has a different boot id, so it gets `false`. */
+/**
+ * Returns true if the journal shows a reboot of the local node in progress. Once the run has resumed after that reboot, the boot id differs
+ * and the result is false.
+ */
 export function isLocalNodeRebooting({ steps, node, bootId }: RunState): boolean {
   return [...steps.values()].some(
     (state) =>

@@ -51,7 +51,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   return exit;
 }
 
-/** systemd logs its own misleading name for the exit code next, such as `status=4/NOPERMISSION`. */
+/** Explains the exit code in the log, because systemd follows it with a misleading name of its own, such as `status=4/NOPERMISSION`. */
 function formatExitCodeNote(exit: ExitCode): string {
   const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
   return `exit code ${exit} means "${codeName}"; ignore the name that systemd gives it`;

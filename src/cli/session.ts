@@ -34,7 +34,7 @@ export class CliSession {
     return this.environment.connect(this.globals, await this.config(), 'cluster');
   }
 
-  /** Connects for a command that only uses what runs have saved on this node. */
+  /** Connects for a command that needs only proxroll's saved files, such as journals, and not the Proxmox VE tools. */
   async connectForRecords(): Promise<CliActions> {
     return this.environment.connect(this.globals, await this.config(), 'records');
   }

@@ -11,7 +11,7 @@ export function createPerRunState<T>(create: () => T): (context: Pick<RunContext
   };
 }
 
-/** This is just long enough to write a journal entry and run one query on the local node. */
+/** A cached result expires after this time, which is just long enough to write a journal entry and run one query on the local node. */
 export const maxCachedResultAgeMs = 100;
 
 /** Caches a result that was read just before a step was journaled, so that the step's first attempt can reuse it. */

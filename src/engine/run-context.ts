@@ -16,7 +16,7 @@ import type { CompletionWatches } from './steps/waiting.ts';
 export interface RunContext {
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
-  /** The remote work whose completion ends a sleep early. */
+  /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
   readonly watches: CompletionWatches;
   readonly state: () => RunState;
   /** Appends an event to the journal, and resolves once it is on disk. */

@@ -25,13 +25,13 @@ export interface Runtime {
   /** The stages selected with `--stage`. All stages run if it is missing. */
   readonly onlyStages?: readonly string[];
   readonly logins?: CredentialsByConfigKey;
-  /** Holds the open sessions with web services, under the keys of `logins`. Without it, every request logs in again. */
+  /** Caches the open sessions with web services, under the same keys as `logins`. Without this cache, every request logs in again. */
   readonly sessions?: Map<string, object>;
   /** If true, certificates are renewed even if they are not yet due. */
   readonly renew?: true;
   /** Resolves when all pending notifications have been sent or have failed. It is missing if no receivers are configured. */
   readonly flushNotifications?: () => Promise<void>;
-  /** Is called with an unexpected error that ends one machine's turn but not the whole run. */
+  /** Called with an unexpected error that fails one machine but not the whole run. */
   readonly onBug?: (machine: string, error: unknown) => void;
   readonly version: string;
   /**
@@ -104,7 +104,7 @@ export interface MachineStage {
   getMaxConcurrency?(config: Config): number;
   /** Returns a reason to skip a machine because of what happened to earlier machines. */
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
-  /** Asks the machine of this step why its installed packages need a restart; the list is empty if they do not. */
+  /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): UndoPlan | undefined;
@@ -137,7 +137,7 @@ export interface StagePlan {
 export interface PlannedMachine extends MachinePlan {
   /** The reason why the machine needs a restart, if it does. */
   readonly restart?: string;
-  /** Replaces `gets` if the guest is restarted by its node's reboot. */
+  /** The changes that the plan lists for the guest, instead of `gets`, if its node's reboot restarts it. */
   readonly getsWithNode?: readonly string[];
   /** True if the guest is rolled back automatically when its upgrade breaks it. */
   readonly mayRollBack?: true;

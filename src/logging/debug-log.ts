@@ -10,7 +10,7 @@ export function createCommandLogger(log: Logger): (note: CommandLogEntry) => voi
   };
 }
 
-/** Unlike other errors, an unexpected one is logged with its stack. */
+/** Returns a function that logs an unexpected error with its stack trace, which is omitted for other errors. */
 export function createBugLogger(log: Logger): (machine: string, error: unknown) => void {
   return (machine, error) => log.debug({ machine, err: { message: inspect(error) } }, 'a bug');
 }

@@ -11,7 +11,7 @@ export function formatPriorityPrefix(level: Level): string {
 }
 
 /**
- * Checks that a file descriptor is the journal stream that systemd gave this process. The variable alone is no proof, because a
+ * Checks that a file descriptor is the journal stream that systemd gave this process. JOURNAL_STREAM being set is not enough, because a
  * child process with redirected output inherits it too (systemd.exec(5)).
  *
  * @param journalStream The value of JOURNAL_STREAM, a device and an inode such as `8:12345`.

@@ -224,7 +224,8 @@ function formatWaveName(wave: Wave): string {
 }
 
 /**
- * Lists the nodes of a wave that is shared by the cluster, even if there is only one. For the turn of a single node, it lists the steps.
+ * Summarizes a group of planned steps. A cluster-wide group, such as the package refresh, is shown as its node names, even if there is only
+ * one. A group for a single machine is shown as its step names.
  */
 function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (kind: string) => string): string {
   if (steps.length === 0) return 'nothing to do';

@@ -2,7 +2,7 @@
 import { getShortStepKind } from '../model/plan/step.ts';
 import type { RunEvent } from '../model/run/event.ts';
 
-/** The log adds the step's reason after these activities. */
+/** Log wording by step kind, for steps whose reason is appended in parentheses. */
 const activitiesWithReason: Readonly<Record<string, string>> = {
   fetch: 'downloading packages',
   'balancer-off': 'stopping the load balancer',
@@ -30,7 +30,7 @@ const activitiesWithReason: Readonly<Record<string, string>> = {
   'switch-off': 'disabling its service',
 };
 
-/** The reasons of these steps would only repeat the activity. */
+/** Log wording by step kind, for steps whose reason is omitted because it would say the same thing. */
 const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   refresh: 'refreshing package lists',
   'apk-refresh': 'refreshing package lists',

@@ -18,7 +18,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
 
-/** Records since when each node has needed a reboot or security updates. An unreachable node keeps its previous values. */
+/** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToHistory(
   before: MetricsHistory,
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,

@@ -173,7 +173,9 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   return buildMetrics(history, { ...common, ...omitUndefined({ lastRun, coming: forecast }) });
 }
 
-/** Updates the run's part of cached metrics, so that its progress is current even if the nodes were queried a while ago. */
+/**
+ * Replaces the run metrics within cached cluster metrics, so that the run's progress is current even if the nodes were queried a while ago.
+ */
 export async function refreshRunMetrics(
   { lastRun, ...metrics }: ClusterMetrics,
   store: StateStore,

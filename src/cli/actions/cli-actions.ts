@@ -60,11 +60,13 @@ export interface CliActionDependencies {
   readonly redact: (text: string) => string;
   readonly globals: GlobalOptions;
   /**
-   * Returns a signal that aborts on SIGTERM. Calling this turns off the immediate exit on SIGTERM, so only work that shuts down
-   * by itself may call it.
+   * Returns a signal that aborts on SIGTERM. After this call, SIGTERM no longer ends the process, so the caller must watch the signal and
+   * shut down by itself.
    */
   readonly getStopSignal: () => AbortSignal;
-  /** Names the user who started this process, or the timer. It is missing in a service that a command started. */
+  /**
+   * Who started this process: a user name, or the timer. Undefined in the systemd service if a command such as `proxroll run` started it.
+   */
   readonly caller?: string;
   readonly setServiceStatus: (text: string) => void;
   readonly listener: RunListener;
@@ -177,7 +179,7 @@ export function createCliActions(
       try {
         await startUnit();
       } catch (error) {
-        // The caller is cleared, because the next start may come from somebody else.
+        // The saved user name is cleared, so that the next start of the service is not attributed to this user.
         await saveRequestingUser(store, undefined);
         throw error;
       }
@@ -252,7 +254,7 @@ export function createCliActions(
       if (isRunning) return 'accepted';
       if (unfinished === undefined) return 'nothing';
       await sendControlRequest(store, 'cancel', caller);
-      // The marker makes the service continue the cancellation after a reboot.
+      // If this node reboots in the meantime, the resume marker file starts the service again, which then finishes the cancellation.
       await writeResumeMarker(store, unfinished.run);
       try {
         await startUnit();
@@ -273,7 +275,10 @@ export function createCliActions(
     throw match.kind === 'none' ? createUnknownRunError(name) : createAmbiguousRunError(name, match.runs);
   }
 
-  /** systemd would ignore the start of a service that is active, and the timer's run would be mistaken for the one that was asked for. */
+  /**
+   * Refuses a manual start while the timer's service is waiting for a blocker to clear. systemd ignores a request to start an active
+   * service, so the user would mistake the timer's run for their own.
+   */
   async function assertTimerIsNotWaiting(): Promise<void> {
     const start = await readLastStartAttempt(store);
     if (start?.state !== 'waiting' || !(await isServiceActive())) return;

@@ -19,9 +19,11 @@ import { isLocalNodeRebooting } from '../run-outcome.ts';
 import { CommandRefusedError } from '../errors.ts';
 
 const pollIntervalMs = 1000;
-/** A reboot is scheduled only half a second before the node ends all sessions, so polling has to be faster than that. */
+/**
+ * The local node ends all sessions half a second after its reboot is scheduled. Polling must be faster, so that the user is told in time.
+ */
 const rebootPollIntervalMs = 200;
-/** Fast polling stops after this time: by then the reboot step has either scheduled the reboot or is a slow one. */
+/** Fast polling stops after this time: by then the reboot has either been scheduled, or its step is delayed and may take much longer. */
 const fastPollingDurationMs = 60_000;
 /** systemd does not answer for a moment while it is being upgraded, so errors are tolerated for this long. */
 const systemdTimeoutMs = 60_000;
@@ -33,7 +35,7 @@ const serviceRestartGraceMs = 10_000;
  *
  * @param cancelledRun A run that was just cancelled, and may be over before the first poll.
  * @throws CommandRefusedError if another release of proxroll has taken over the journal.
- * @throws the error from systemd if it stays unavailable.
+ * @throws the error of the last status query if systemd does not answer for a minute.
  */
 export async function followRun(
   localShell: HostShell,

@@ -1,4 +1,4 @@
-/** Lists the nodes and guests on which the page checks an account's privileges. Only root can read the complete list. */
+/** Lists all nodes and guests, so that the web UI can check a user's privileges on each of them. Only root can read the complete list. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { readClusterMembers, guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../clients/core/query.ts';

@@ -51,7 +51,7 @@ export function buildLoadedReceivers(
   };
 }
 
-/** A message must not reveal one receiver's secret to another receiver. */
+/** Removes all configured secrets from a message, so that one receiver's secret is never sent to another receiver. */
 function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
   const { outcome, text, facts, brief } = message;
   const briefField = brief === undefined ? {} : { brief: redactDeep(brief, redact) };

@@ -124,9 +124,10 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
 }
 
 /**
- * Previews the admission, so that the page can answer with a reason. The service asks the gate again, under the cluster lock.
+ * Starts a run from the web UI. It first checks whether the run may start, so that a refusal can be shown with its reason. The service
+ * repeats that check once it holds the cluster lock.
  *
- * @throws CommandRefusedError if the run would not be admitted.
+ * @throws CommandRefusedError if the run may not start.
  */
 async function start(session: CliSession, digest: string): Promise<PageActionResult> {
   const actions = await session.connect();

@@ -1,4 +1,6 @@
-/** Enforces the page's permissions in the root process, which does not trust the process that faces the network. */
+/**
+ * Checks the permissions for web UI actions. This code runs as root, and does not trust the web server process that forwards the requests.
+ */
 import type { WebAccount } from '../../web/auth/login.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getVisibility } from '../../web/auth/permissions.ts';
 import { getPlanScope, getRunScope, type PermissionScope } from '../../web/auth/scope.ts';
@@ -8,7 +10,7 @@ import { explainError } from '../error-messages.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
-/** Verifies the ticket, and calls `perform` in the name of its owner if that account has the privileges. */
+/** Verifies the Proxmox VE login ticket, and calls `perform` on behalf of that user if the user has the required privileges. */
 export async function performIfAuthorized(
   session: CliSession,
   { ticket, from, wish }: PageActionRequest,

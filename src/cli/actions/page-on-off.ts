@@ -55,8 +55,8 @@ async function suggestFirewallRule(localShell: HostShell): Promise<string | unde
     readClusterMembers(localShell),
     tryQuery(localShell, hasManagementIpSetQuery),
   ]);
-  // The firewall adds the local network to the `management` IP set by itself. Proxmox VE rejects the placeholder, so pasting it unchanged
-  // opens nothing.
+  // The firewall adds the local network to the `management` IP set by itself. If the network is unknown, the rule contains YOUR_NETWORK,
+  // which Proxmox VE rejects, so pasting the rule unchanged opens nothing.
   const source = valueOrDefault(hasManagementSet, false)
     ? '+management'
     : valueOrDefault(await tryQuery(localShell, firewallLocalNetworkQuery), 'YOUR_NETWORK');

@@ -81,7 +81,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
   return computePlanDigest(plan);
 }
 
-/** Previews whether the stored approval would admit this plan, and says what differs if not. */
+/** Returns the stored approval, if any. If the approval does not cover this plan, the result also describes the differences. */
 export async function previewApproval(
   actions: CliActions,
   config: Pick<Config, 'moved_packages'>,

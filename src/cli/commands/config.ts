@@ -133,7 +133,7 @@ async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>):
   };
   const [members, placements] = await Promise.all([queryFile(clusterMembersQuery), queryFile(guestLocationsQuery)]);
   if (members === undefined || placements === undefined) return undefined;
-  // A node that has not reached its cluster since it started sees only itself.
+  // A cluster member that has not connected to its cluster since boot looks like a standalone node, so its lists would be incomplete.
   if (members.kind === 'lone' && (await tryRead('/etc/pve/corosync.conf')) !== undefined) return undefined;
   const guests = placements.map(async ({ vmid, kind, node }) => {
     const text = await tryRead(`/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`);

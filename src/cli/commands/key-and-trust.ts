@@ -41,7 +41,7 @@ export function addKeyAndTrustCommands(program: Command, session: CliSession): v
 interface PresentedKey {
   readonly type: string;
   readonly fingerprint: string;
-  /** These instructions tell the user how to verify the fingerprint. */
+  /** Instructions that tell the user how to verify the fingerprint. */
   readonly compare: string;
   accept(): Promise<void>;
 }
@@ -53,7 +53,7 @@ interface TrustTarget {
   readonly address: string;
   readonly what: 'host key' | 'certificate';
   readonly presented: readonly PresentedKey[];
-  /** These fingerprints were accepted earlier. */
+  /** The fingerprints that are already trusted. */
   readonly trusted: readonly string[];
 }
 

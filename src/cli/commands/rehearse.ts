@@ -201,7 +201,7 @@ export class RehearsalProgressPrinter {
 /**
  * Formats a line such as `12 of 32 nodes rehearsed, about 40 s left`.
  *
- * @param tookMs The time that the completed share has taken.
+ * @param tookMs How long the work that is already done has taken.
  */
 export function formatRehearsalProgress({ of, done, all, share }: RehearsalProgress, tookMs: number): string {
   const what = of === 'nodes' ? 'nodes rehearsed' : 'single faults tried';

@@ -74,7 +74,7 @@ export function addCancelCommands(program: Command, session: CliSession): void {
     });
 }
 
-/** The service does the cancelling, so that it survives the end of this terminal session and has no time limit. */
+/** Asks the systemd service to cancel the run. There the cancellation has no time limit, and continues if this terminal is closed. */
 async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions): Promise<void> {
   const actions = await session.connectForRecords();
   if ((await actions.cancel()) === 'nothing') {

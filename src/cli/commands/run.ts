@@ -93,7 +93,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
-  // This only spares the operator a pointless start. The service asks the gate again, under the cluster lock.
+  // This early check only avoids starting a run that would be refused. The service repeats the check once it holds the cluster lock.
   const trigger = { kind: 'operator', ...omitUndefined({ plan: approved }) } as const;
   const preview = admitRun({ trigger, config: await session.config(), findings, plan });
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, { node });

@@ -1,7 +1,6 @@
 /**
- * The journal of a run has one JSON object per line, and each line contains the hash of the previous one. A line is on disk before the
- * change that it announces begins. An incomplete last line, as left by a power cut, is dropped; any other damage makes the journal
- * unusable.
+ * The journal of a run has one JSON object per line, and each line contains the hash of the previous one. Each change is written to the
+ * journal before it is made. An incomplete last line, as left by a power cut, is dropped; any other damage makes the journal unusable.
  */
 import { createHash } from 'node:crypto';
 import type { JournalEntry, RunEvent } from '../../model/run/event.ts';
@@ -73,7 +72,7 @@ export class Journal {
   /**
    * Appends an event, and resolves once it is on disk.
    *
-   * @throws DiskFullError if it could not be written. The change that the event announces must not be made then.
+   * @throws DiskFullError if it could not be written. The caller must then not make the change that the event describes.
    */
   record(event: RunEvent): Promise<void> {
     // Writes are serialized, because several machines record at once and each line needs the hash of the previous one.

@@ -31,7 +31,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly plan?: Plan;
   readonly waves: readonly PlannedWave[];
   readonly steps: ReadonlyMap<StepId, StepState>;
-  /** The values that failed machine steps recorded at their start, which the undo steps need. */
+  /** For each failed step, the values that it saved when it started. They are needed to undo the machine's changes. */
   readonly failedWith: ReadonlyMap<StepId, StepMemo>;
   /** The temporary changes that are still in place, oldest first. */
   readonly loans: readonly TemporaryChange[];
@@ -58,7 +58,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly refused?: string;
   /** The live progress of running steps. It does not come from the journal and is used only for display. */
   readonly doing?: ProgressByStep;
-  /** This is set while a cancel request is pending. It does not come from the journal. */
+  /** Set while a cancel request is pending. It does not come from the journal. */
   readonly cancelling?: { readonly by?: string } | undefined;
 }
 
@@ -186,7 +186,7 @@ function reduceEvent(
     case 'run.resumed': {
       const { type, by, ...resumed } = event;
       for (const [id, stepState] of steps) if (stepState.status === 'in-flight') steps.set(id, withFirstStartTime(stepState));
-      // Resuming accepts a problem only after a pause, because an interrupted run resumes without any user decision.
+      // Resuming a paused run means that the user accepts its problems. An interrupted run resumes automatically, so it accepts nothing.
       const accepted = state.phase === 'paused' ? paused : undefined;
       return {
         ...resumed,
@@ -202,7 +202,7 @@ function reduceEvent(
     case 'steps.planned': {
       const { type, ...wave } = event;
       const planned = wave.steps.map((step) => toWaitingStep(step, steps.get(step.id)));
-      // The rest of a machine's turn is dropped when its changes are undone.
+      // Once undo steps are planned for a machine, its other unfinished steps are dropped.
       const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(steps, wave.wave.slice('undo:'.length)) : [];
       for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
       for (const stepState of planned) steps.set(stepState.step.id, stepState);
@@ -348,7 +348,10 @@ function withoutChange(changes: readonly TemporaryChange[], change: TemporaryCha
   return changes.filter((other) => getTemporaryChangeId(other) !== getTemporaryChangeId(change));
 }
 
-/** A run that waited for the next maintenance window installs that day's packages, unless its plan was approved. */
+/**
+ * Returns true if the run paused until the next maintenance window and should now install the latest packages. A run with an approved plan
+ * keeps its planned packages.
+ */
 export function shouldReplanWithNewPackages({ paused, approved }: Pick<RunState, 'paused' | 'approved'>): boolean {
   return paused?.code === 'window.closed' && approved === undefined;
 }

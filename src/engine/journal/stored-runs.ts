@@ -38,7 +38,7 @@ export async function findUnfinishedRun(store: StateStore): Promise<RunState | u
   return undefined;
 }
 
-/** Only this many of the newest runs are checked for their exact order and for being unfinished. */
+/** Only this many of the newest runs are opened to read their exact start time and to find an unfinished run. */
 export const recentRunCount = 20;
 
 /**
@@ -139,8 +139,8 @@ export async function removeResumeMarker(store: StateStore): Promise<void> {
 }
 
 /**
- * Removes the marker of a finished or paused run whose process ended before it could do so. Otherwise the boot unit would start a new run,
- * or resume one that is waiting for an operator.
+ * Removes the resume marker file if its run has finished or paused, but the process died before deleting the file. After the next boot,
+ * `proxroll-resume.service` would otherwise start a new run, or resume one that is waiting for an operator.
  *
  * @returns The run whose marker was removed.
  */

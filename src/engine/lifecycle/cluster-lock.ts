@@ -1,6 +1,7 @@
 /**
- * Ensures that only one run is active per cluster, using a lock directory on pmxcfs. That lock belongs to a node and not to a process, so
- * the local state directory is locked first. It expires 120 s after its last refresh, and another node may then take it.
+ * Ensures that only one run is active per cluster, using a lock directory on pmxcfs. The pmxcfs lock expires 120 s after its last refresh,
+ * and another node may then take it. It belongs to a node and not to a process, so callers first lock the local state directory to exclude
+ * other processes on this node.
  */
 import type { HostShell } from '../../clients/core/command.ts';
 import {
@@ -36,12 +37,13 @@ export type LockAttemptResult = { readonly kind: 'taken'; readonly lock: Cluster
 const refreshIntervalMs = 30_000;
 const pollMs = 2000;
 const holderNameTimeoutMs = 10_000;
-/** pmxcfs removes an expired lock shortly after it has replied to the request. */
+/** When asked to expire a stale lock, pmxcfs replies first and removes the lock a moment later. */
 const expiryDelayMs = 1000;
 
 /**
- * Takes the cluster lock, or reports who holds it. A lock that this node left behind is taken over: its process must be gone, because this
- * one holds the state directory's lock. A lock that has not been refreshed for 120 s is expired and taken.
+ * Takes the cluster lock, or reports who holds it. A lock left by an earlier process on this node is taken over. That process must have
+ * exited, because the current process holds the lock on the state directory. A lock that has not been refreshed for 120 s is expired and
+ * taken.
  *
  * @throws PauseError if the cluster file system stays read-only until the timeout, for example without quorum.
  */
@@ -108,7 +110,8 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
   // because pmxcfs accepts a refresh only from the node that created the directory. Without quorum it fails and is retried.
   if (holder === 'free' ? await tryRefresh(localShell) : holder.node === localShell.host.name) {
     await refreshClusterLock(localShell);
-    // A refresh also succeeds if the directory has just been removed. This recreates it unless another node was faster.
+    // A refresh also succeeds if the directory has just been removed. The directory is therefore created again, unless another node was
+    // faster.
     await takeFolder(localShell);
     return undefined;
   }
@@ -118,7 +121,7 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
   return holder === 'free' ? 'another node that has not identified itself yet' : formatLockHolder(holder);
 }
 
-/** A holder writes its name shortly after it creates the lock directory. */
+/** Waits briefly for the lock holder's name, which the holder writes only after creating the lock directory. */
 async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<LockHolder | 'free'> {
   const until = clock.elapsed() + holderNameTimeoutMs;
   for (;;) {

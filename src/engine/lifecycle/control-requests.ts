@@ -14,7 +14,7 @@ const controlRequests = ['pause', 'pause-between', 'stop', 'cancel'] as const;
  * The requests that a user can send to a run.
  *
  * - `pause`: pause after the current step.
- * - `pause-between`: pause once the current machines have finished their turns.
+ * - `pause-between`: pause once the machines that are being patched are finished.
  * - `stop`: at the next safe point, revert the temporary changes and end the run.
  * - `cancel`: revert and end immediately, for a run that is not being executed.
  */
@@ -72,7 +72,7 @@ export async function clearControlRequest(store: StateStore): Promise<void> {
 }
 
 /**
- * Is called before a machine's turn starts.
+ * Pauses the run before it starts on the next machine, if a user has asked for that.
  *
  * @throws PauseError if a user asked for a pause between two machines.
  */
@@ -91,7 +91,10 @@ export async function saveRequestingUser(store: StateStore, by: string | undefin
   else await store.write(callerPath, `${by}\n`);
 }
 
-/** The name is deleted once it is read, because someone else may start the service next time. */
+/**
+ * Returns the user who asked for the service to start. The stored name is then deleted, because someone else may start the service next
+ * time.
+ */
 export async function consumeRequestingUser(store: StateStore): Promise<string | undefined> {
   const by = parseUserName(await store.read(callerPath));
   await store.remove(callerPath);

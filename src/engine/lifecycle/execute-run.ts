@@ -1,4 +1,4 @@
-/** Executes a run that holds its locks, from its current position until it ends or pauses. */
+/** Executes the remaining steps of a run until it ends or pauses. The caller must already hold the local lock and the cluster lock. */
 import { setMaxListeners } from 'node:events';
 import { runQueries } from '../../clients/core/query.ts';
 import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd.ts';
@@ -44,17 +44,20 @@ export type RunOutcome =
 export interface RunOptions {
   /** The nodes selected with `--node`; an empty list means all. It is ignored when a run is resumed. */
   readonly only: readonly string[];
-  /** Whether the timer or an operator starts the run. The admission gate decides what each may do. */
+  /** Whether the timer or an operator starts the run. Stricter rules apply to the timer; see `admitRun`. */
   readonly trigger: RunTrigger;
   /** The user who starts or resumes the run, if known. */
   readonly by?: string;
   readonly stop: AbortSignal;
   readonly onEvent: RunEventListener;
-  /** Is called when a start begins to wait for blockers to clear, and again whenever the blockers change. */
+  /**
+   * Called when the run cannot start yet and waits for blocking findings (such as a running backup) to clear. Called again whenever those
+   * findings change. `remainingMs` is how much longer it will wait.
+   */
   readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
-  /** Is called with the results of the initial checks, and again with any findings that later refuse the plan. */
+  /** Called with the results of the preflight checks. Called again with the blocking findings if the run is refused after planning. */
   readonly onFindings: (findings: readonly Finding[], cluster: ClusterState) => void;
-  /** Is called each time the run reads the cluster state. */
+  /** Called each time the run reads the cluster state. */
   readonly onClusterState?: (cluster: ClusterState) => void;
 }
 
@@ -153,8 +156,8 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
 }
 
 /**
- * The cancel request and the resume marker stay until everything is reverted, so that a later process can finish the job, even after a
- * reboot.
+ * Reverts the run's temporary changes and ends it. The cancel request and the resume marker stay on disk until then, so that a later
+ * process can complete the cancellation, even after a reboot.
  */
 async function finishCancellation(context: RunContext, refusal?: string): Promise<RunOutcome> {
   try {

@@ -1,4 +1,4 @@
-/** Records a start that is still waiting or was refused. Such a start has no journal, so `status` reads it from this file. */
+/** Records an attempt to start a run that is still waiting or was refused. No journal exists yet, so `proxroll status` reads this file. */
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';

@@ -46,7 +46,7 @@ export async function runAllStages(
   for (const stage of later) await runMachineTurns(stage, context, 'before-nodes');
   await nodes.execute(context, wasPaused);
   for (const stage of later) await runMachineTurns(stage, context, 'after-nodes');
-  // Reverting is tried once more, because a machine that was unreachable or did not start at the end of its turn may have recovered.
+  // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
   await revertTemporaryChanges(
     context
       .state()
@@ -57,12 +57,15 @@ export async function runAllStages(
   );
 }
 
-/** Returns true if the guest is itself being patched by a later stage and was stopped for its own turn. */
+/** Returns true if the guest was stopped for its own update, and not for the reboot of its node. */
 function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): boolean {
   return change.kind === 'guest-stopped' && context.state().plan?.machines?.some(({ node }) => node === change.title) === true;
 }
 
-/** Returns true if the guest was still running after its shutdown request, but later stages have given it more time since. */
+/**
+ * Returns true if a guest that was still running after its shutdown request may have stopped by now, because the run has patched other
+ * machines since.
+ */
 function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
   if (!('askedAtMs' in change)) return false;
   const { loanedAtMs, nodesDone } = context.state();
@@ -92,7 +95,7 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
  * Plans a run over all stages from the current state.
  *
  * @param only - The nodes selected with `--node`. If any are selected, later stages are skipped.
- * @param over - The machines whose turn is already over.
+ * @param over - The machines that this run has already finished or skipped. They are left out of the plan.
  */
 export async function buildFullPlan(
   runtime: Runtime,

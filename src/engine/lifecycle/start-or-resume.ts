@@ -94,7 +94,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
   const { run, snapshot: initialState, findings } = decision;
   if (decision.kind === 'blocked') {
-    // If another node has just started a run, its work is what causes these findings, so that run is reported instead.
+    // If another node has just started a run, that run is the cause of these findings. The result is then "busy" instead of "blocked".
     const wasFree = initialState.lock.known && initialState.lock.value === 'free';
     const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, lockHolderQuery);
     if (wasFree && currentHolder.known && currentHolder.value !== 'free')
@@ -134,8 +134,8 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
 }
 
 /**
- * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. The state directory's lock protects
- * it.
+ * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
+ * state directory already keeps other processes from writing the journal.
  */
 async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunState, toCancel: boolean): Promise<RunOutcome> {
   const { store, clock } = runtime.ports;
@@ -191,8 +191,8 @@ function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
 }
 
 /**
- * The lock is kept during the local node's reboot, so that no other run starts before it is back. It is also left to expire after an error,
- * because the last command, such as a reboot whose reply was lost, may still take effect.
+ * The lock is kept during the local node's reboot, so that no other run starts before it is back. If `work` throws, the lock is not
+ * released either and expires by itself, because the last command, such as a reboot whose reply was lost, may still take effect.
  */
 async function runThenReleaseLock(lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
   const outcome = await work();

@@ -1,7 +1,7 @@
 /**
- * Decides which guests are upgraded before the nodes, so that the restart caused by their node's reboot is their only one. Such a split
- * turn is verified only after the nodes. An update that several guests get is therefore first tried in one of them, which restarts
- * immediately.
+ * Avoids restarting a guest twice, once for its own updates and once for its node's reboot. Such a guest is upgraded before the nodes are
+ * patched, restarts with its node, and is verified afterwards. A bad update would then be noticed late, so if several guests get the same
+ * update, one of them is restarted and verified right away as a canary.
  */
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { getShortStepKind } from '../../model/plan/step.ts';
@@ -9,7 +9,7 @@ import { needsTargetNode, methodRestartsGuest, type EvacuationMethod } from '../
 import type { PlannedMachine } from '../runtime.ts';
 
 /**
- * Says how much of a guest's turn happens before the nodes.
+ * Says how much of a guest's update happens before the nodes are patched.
  *
  * - `split`: the guest is upgraded now, restarted by its node, and verified after the nodes.
  * - `whole`: the guest is upgraded, restarted and verified now.
@@ -24,7 +24,7 @@ export interface FinishedTurns {
 }
 
 /**
- * Decides how much of a guest's turn happens before the nodes.
+ * Decides how much of a guest's update happens before the nodes are patched.
  *
  * @param early - All guests of the stage that are patched before the nodes, including this one.
  */
@@ -33,17 +33,20 @@ export function chooseEarlyTurn(
   early: readonly MachinePlan[],
   { verified, failed }: FinishedTurns,
 ): EarlyTurnKind {
-  // Plans of 0.3.0 and older have no precheck, and also split guests that can be rolled back.
+  // A plan saved by 0.3.0 or older is never split: it has no precheck step, and may include guests that can be rolled back.
   if (machinePlan.precheck === undefined) return 'whole';
   const untried = new Set(listUpdates(machinePlan));
   for (const update of verified.flatMap(listUpdates)) untried.delete(update);
   const sharesUntried = (other: MachinePlan) => other.node !== machinePlan.node && listUpdates(other).some((update) => untried.has(update));
   if (hasStep(machinePlan, 'restart')) return early.some(sharesUntried) ? 'whole' : 'split';
-  // Only the HA manager restarts this container, so it cannot try an update for others.
+  // Only the HA manager restarts this container, so it cannot be the canary for an update.
   return failed.some(sharesUntried) ? 'postponed' : 'split';
 }
 
-/** Returns the guests that are patched before the nodes. Those that proxroll can restart come first, because they may try an update for the rest. */
+/**
+ * Returns the guests that are patched before the nodes. Those that proxroll can restart come first, because they can be canaries for the
+ * rest.
+ */
 export function selectGuestsPatchedBeforeNodes(machinePlans: readonly MachinePlan[]): readonly MachinePlan[] {
   const early = machinePlans.filter(({ beforeNodes }) => beforeNodes === true);
   return [

@@ -17,14 +17,14 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
   if (lateRestart === undefined || isTurnReplanned(node, state) || hasRestBegun) return false;
   const reasons = await readReasons(machinePlan, stage, context);
-  // An unreachable machine is left to the verification step, and is queried again afterwards.
+  // If the machine cannot be queried, the verification step deals with that. The machine is asked again after that step.
   if ('why' in reasons) return false;
   if (reasons.length === 0) return true;
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });
   return false;
 }
 
-/** Returns what remains to be done on a machine that its turn has not restarted. */
+/** Returns a note for the user if a machine that was patched without a restart needs one, or if that cannot be determined. */
 export async function listPendingRestartNotes(
   machinePlan: MachinePlan,
   stage: MachineStage,

@@ -1,4 +1,7 @@
-/** Runs the turns of a stage's machines, several at a time. If a machine fails, the run continues without it. */
+/**
+ * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
+ * run continues without it.
+ */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { getShortStepKind, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
@@ -15,7 +18,7 @@ import { toPauseReason, type PauseError, type PauseReason } from '../../model/ru
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { PlannedWave } from '../journal/run-state.ts';
 
-/** Guests that restart with their node begin their turn before the nodes; see `before-nodes.ts`. */
+/** Each stage runs before and after the nodes are patched. The first phase upgrades guests that their node's reboot will restart anyway. */
 type StagePhase = 'before-nodes' | 'after-nodes';
 
 /**
@@ -25,7 +28,7 @@ type StagePhase = 'before-nodes' | 'after-nodes';
  */
 export async function runMachineTurns(stage: MachineStage, context: RunContext, phase: StagePhase): Promise<void> {
   const { plan, waves } = context.state();
-  // A resumed run may be in the middle of a node's turn, with its guests stopped or moving.
+  // This phase is skipped once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
   if (phase === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
@@ -81,19 +84,19 @@ function pickNextMachine(
   const concurrency = getAllowedConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
   const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
-  // A machine that may have been changed comes first, and gets the rest of its turn however many others have failed.
+  // A machine that may be half patched comes first, and is finished no matter how many other machines have failed.
   const begun = waiting.find(({ node }) => hasTurnBegun(node, context));
   const next = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
   if (next === undefined || running.length >= (begun === undefined ? concurrency : Math.max(1, concurrency))) return undefined;
   if (running.length === 0) return next;
-  // Guests that got their update before the nodes are verified before another one gets it.
+  // No new machine starts while a guest that was upgraded before the nodes is still being verified, in case its update is bad.
   if (phase === 'after-nodes' && begun === undefined && running.some(({ beforeNodes }) => beforeNodes === true)) return undefined;
   const needsToBeAlone = (machinePlan: MachinePlan) =>
     machinePlan.alone === true || (phase === 'before-nodes' && getKind(machinePlan) === 'whole');
   return [next, ...running].some(needsToBeAlone) || running.some(({ wave }) => wave !== next.wave) ? undefined : next;
 }
 
-/** Returns how much of its turn a machine has in this phase. Once the turn has begun, the journal decides. */
+/** Returns whether a machine is patched fully, partly or not at all in this phase. Once it has begun, its journaled steps decide. */
 function getTurnKind(
   machinePlan: MachinePlan,
   machinePlans: readonly MachinePlan[],
@@ -202,14 +205,14 @@ export async function executeMachineStep(step: MachineStep, context: RunContext)
   }
 }
 
-/** A skipped machine also counts as finished. */
+/** Returns true if the run has finished, given up on or skipped this machine. */
 export function isMachineTurnOver(machine: string, context: RunContext): boolean {
   return context.state().nodesDone.some(({ node }) => node === machine);
 }
 
 /** Ends a failed turn. The machine's stage decides whether its changes are undone, and the run continues without it. */
 export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
-  // There is nothing to resume, because this run continues and the next run tries the machine again.
+  // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
   const reason = toPauseReason(draft, 'proxroll run');
   const failure = { code, reason };
   const undo = await catchAsSkipReason<UndoPlan | undefined>(step.node, context.runtime, () =>

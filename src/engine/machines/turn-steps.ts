@@ -16,13 +16,13 @@ export function splitStepsAtRestart(steps: readonly MachineStep[]): MachineTurnS
   return { upgrade: steps.slice(0, index), rest: steps.slice(index) };
 }
 
-/** Returns the steps of a split turn, which checks the guest once before it is left to its node. */
+/** Adds a health check after the upgrade, for a guest that is not restarted until its node reboots. */
 export function insertPrecheckStep({ steps, precheck }: MachinePlan): readonly MachineStep[] {
   const { upgrade, rest } = splitStepsAtRestart(steps);
   return precheck === undefined ? steps : [...upgrade, precheck, ...rest];
 }
 
-/** Both parts are empty before the turn has begun. */
+/** Returns the machine's journaled steps, divided at its restart. Both lists are empty until work on the machine has begun. */
 export function getMachineTurnSteps(machine: string, state: Pick<RunState, 'waves'>): MachineTurnSteps {
   const planned = splitStepsAtRestart(getWaveSteps(`turn:${machine}`, state) ?? []);
   return { ...planned, rest: getWaveSteps(`after:${machine}`, state) ?? planned.rest };
@@ -33,7 +33,10 @@ export function isTurnReplanned(machine: string, state: Pick<RunState, 'waves'>)
   return getWaveSteps(`after:${machine}`, state) !== undefined;
 }
 
-/** Whether the turn stops after the upgrade until the nodes are done. A precheck that finds damage plans the rest for right away. */
+/**
+ * Returns true if the guest's steps after its upgrade are deferred until the nodes are patched. Returns false if they were replanned to run
+ * immediately, which happens when the precheck finds the guest broken.
+ */
 export function isSplitTurn(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return (
     getMachineTurnSteps(machine, state).upgrade.some(({ kind }) => getShortStepKind(kind) === 'precheck') &&

@@ -1,4 +1,4 @@
-/** Remembers for which timer start the plan was announced in advance, so that it is announced only once, even across a reboot. */
+/** Records which upcoming timer run has been announced, so that the notification is sent only once, even after a reboot. */
 import type { StateStore } from '../../ports/store.ts';
 
 const path = 'told-ahead';

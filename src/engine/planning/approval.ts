@@ -28,7 +28,7 @@ async function readApprovalFile(store: StateStore): Promise<PlanApproval | undef
   }
 }
 
-/** Returns the approval with the digest that this release computes for its plan, even if an earlier release stored it. */
+/** Returns the stored approval. Its digest is recomputed from the saved plan, because an earlier release may have hashed it differently. */
 export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
   const approval = await readApprovalFile(store);
   if (approval === undefined) return undefined;

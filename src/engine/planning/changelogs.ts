@@ -10,7 +10,7 @@ import { ShellError } from '../../ports/shell.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
 
 const maxConcurrentFetches = 4;
-/** This limit applies to all changelogs together. A single one may take a third of it. */
+/** The time limit for fetching all changelogs. Each single fetch times out after a third of this. */
 const totalTimeoutMs = 60_000;
 
 /**

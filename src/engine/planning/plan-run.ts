@@ -15,7 +15,7 @@ import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, 
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 
-/** The gate refused a run that has begun. Only package lists have changed, so the run is closed instead of paused. */
+/** The run has started, but `admitRun` refused its plan. It has only refreshed package lists so far, so it is ended instead of paused. */
 export class AdmissionRefusedError extends Error {
   override readonly name = 'AdmissionRefusedError';
   constructor(readonly verdict: Extract<AdmissionVerdict, { kind: 'blocked' | 'held' }>) {
@@ -52,7 +52,10 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
 }
 
-/** An approval counts for one run. A process that was killed right after it journaled the plan has not removed it yet. */
+/**
+ * Deletes the approval that a resumed run has already used, because an approval is valid for one run only. It still exists if the previous
+ * process was killed right after journaling the plan.
+ */
 export async function deleteUsedApproval(runtime: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
   if (state.plan !== undefined && usesApproval(runtime, state, trigger))
     await deleteApproval(runtime.ports.store, Math.max(state.beganAtMs, state.plan.takenAtMs));

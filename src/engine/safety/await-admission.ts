@@ -1,6 +1,6 @@
 /**
- * Collects the facts for the admission gate before a new run exists, and waits for as long as the gate says so. A start that is refused
- * here leaves no run behind. Passing here does not allow changes yet, because `plan-run.ts` asks the gate again under the cluster lock.
+ * Checks whether a new run may start, and waits while `admitRun` reports blockers that may clear. No run exists yet, so a refusal leaves no
+ * journal. Passing does not allow changes yet: the check is repeated after planning, under the cluster lock.
  */
 import { admitRun, requiresApproval, type AdmissionRequest, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
 import type { Finding } from '../../model/run/finding.ts';
@@ -32,14 +32,14 @@ interface Observation {
 }
 
 export type StartDecision =
-  /** `approved` is the digest of the plan that the run begins for, if there is one. */
+  /** `approved` is the digest of the approved or requested plan that the run must follow, if there is one. */
   | ({ readonly kind: 'begin'; readonly approved: string | undefined } & Observation)
   | ({ readonly kind: 'blocked' } & Observation)
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   | { readonly kind: 'wait-cancelled' };
 
 const pollMs = 10_000;
-/** Each check costs every node a second of a core, so a long wait checks less often. */
+/** Each check uses about one CPU second on every node, so the interval grows to this limit during a long wait. */
 const maxPollMs = 60_000;
 
 export async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<StartDecision> {
@@ -128,7 +128,7 @@ async function sleepUnlessCancelled({ ports: { store, clock } }: Runtime, ms: nu
     await clock.sleep(Math.min(pollMs, untilMs - clock.elapsed()), stop);
 }
 
-/** Without a run there is nothing to pause, so a request to pause ends the start as well. */
+/** A pause request also cancels the wait, because no run exists yet that could be paused. */
 async function isCancelled(store: StateStore, stop: AbortSignal): Promise<boolean> {
   return stop.aborted || (await readControlRequest(store)) !== 'nothing';
 }

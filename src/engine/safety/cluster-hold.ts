@@ -1,4 +1,4 @@
-/** Reads the file that keeps the timer from starting anything. */
+/** Reads the cluster-wide hold file (`proxroll hold --cluster`), which keeps the timer from starting runs. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { tryQuery } from '../../clients/core/query.ts';

@@ -1,4 +1,4 @@
-/** Consults the disruption gate before a step takes a machine down. The executor does this itself, so that no stage can skip it. */
+/** Checks that nothing depends on a machine before a step takes it down. The step executor calls this, so that no stage can skip it. */
 import { assessDisruption, type Dependency } from '../../gates/disruption.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { StepMemo } from '../../model/run/event.ts';
@@ -13,7 +13,7 @@ import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.
 
 const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'roll-back']);
 
-/** This is long enough for a node to reboot or for a name server to restart. */
+/** How long to wait for dependencies to clear. It is enough for another node to reboot or for a name server to restart. */
 const timeoutMs = 10 * 60_000;
 const pollMs = 5000;
 const warnAfterMs = 30_000;

@@ -5,9 +5,9 @@ import type { GuestBaseline, HealthProblem } from '../../model/run/health.ts';
 import type { RunContext } from '../run-context.ts';
 import { toGuestRecoveryTargets, waitForRecovery, type RecoveryTarget } from './recovery-gate.ts';
 
-/** Everything was verified earlier, so this only has to outlast a short hiccup. */
+/** The timeout is short, because every machine was already verified once and only a brief outage has to be tolerated. */
 const timeoutMs = 3 * 60_000;
-/** An observation of the cluster is repeated if the probes after it took longer than this. */
+/** The state of the guests is read again if the health probes took longer than this, because it may be out of date. */
 const maxAgeMs = 15_000;
 
 export interface FinalHealth {
@@ -39,7 +39,7 @@ function listTargets(context: RunContext): readonly RecoveryTarget[] {
       (machinePlan) =>
         context.runtime.stages.later.find(({ name }) => name === machinePlan.stage)?.recoveryTarget?.(machinePlan, context) ?? [],
     );
-  // The first baseline shows the guest before the run did anything to it.
+  // A guest may have been probed several times. The first result is used, because it shows the guest before the run changed anything.
   const first = new Map<number, GuestBaseline>();
   for (const guest of baselines.flatMap(({ guests }) => guests)) if (!first.has(guest.vmid)) first.set(guest.vmid, guest);
   const guests = toGuestRecoveryTargets([...first.values()], context);

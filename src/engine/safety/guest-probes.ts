@@ -31,7 +31,7 @@ export interface GuestProbeResults {
 /**
  * Runs the given probes against a guest. It throws a transient error if the guest's node cannot be queried.
  *
- * @param lastAddress - Is used if the guest does not currently report an address.
+ * @param lastAddress - The address to use if the guest does not currently report an address.
  */
 export async function probeGuest(
   { vmid, kind, title }: NamedGuest,
@@ -50,7 +50,8 @@ export async function probeGuest(
     });
   const checks = probes.flatMap((text) => parseServiceCheck(text) ?? []);
   if (checks.length === 0) return { results };
-  // Only guests that are enrolled for patching have checks, so entering this one is allowed. DHCP may have changed its address.
+  // The address is read inside the guest, because DHCP may have changed it. Running a command there is allowed, because only guests that
+  // are configured for patching have checks.
   const { ssh } = getMachineSshTarget(config, { node: title, guest: { kind, vmid } });
   const host = { name: title, own: false, ...omitUndefined({ ssh }), through: { node: context.hosts.get(node), kind, vmid } };
   const [address = lastAddress ?? ssh?.address] = valueOrDefault(await tryQuery({ shell: ports.shell, host }, globalIpAddressesQuery), []);

@@ -1,4 +1,4 @@
-/** Records which probes succeed in guests before a turn restarts them, and holds the run until they succeed again. */
+/** Records which health probes each guest passes before it is restarted, and makes the run wait until it passes them again. */
 import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
 import { formatShortList, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -21,7 +21,7 @@ export interface RecoveryTarget {
   probe(): Promise<readonly ProbeResult[]>;
 }
 
-/** A ping of a guest agent costs its node a second of CPU. */
+/** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
 const pollMs = 5000;
 const baselineTimeoutMs = 2 * 60_000;
@@ -29,10 +29,10 @@ const baselineTimeoutMs = 2 * 60_000;
 const warnAfterMs = 2 * 60_000;
 
 /**
- * Probes the guests and journals the results. A guest keeps its first baseline of a turn, because it may already have restarted when the
- * run resumes.
+ * Probes the guests and journals the results. A guest that was already probed for this `turn` is skipped, because after a resume it may
+ * have restarted already.
  *
- * @param turn - The node or machine whose turn restarts the guests.
+ * @param turn - The name of the node or machine whose update restarts the guests.
  * @throws PauseError if a guest's node cannot be queried.
  */
 export async function recordGuestBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
@@ -113,7 +113,7 @@ export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], cont
 /**
  * Probes the targets until all have recovered, the timeout expires, or the process is stopped.
  *
- * @param onWait - Is called before each wait, and may end the waiting by throwing.
+ * @param onWait - Called before each wait, and may end the waiting by throwing.
  * @returns The problems that remain.
  */
 export async function waitForRecovery(

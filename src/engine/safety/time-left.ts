@@ -8,7 +8,7 @@ import type { RunContext } from '../run-context.ts';
 
 const nextWindowHint = 'it continues in the next window, by proxroll.timer or with: proxroll resume';
 
-/** One part of a turn, with a duration that is not exceeded in 95 % of cases. */
+/** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
 export interface TurnTimeEstimate {
   readonly what: string;
   readonly ms: number;

@@ -36,7 +36,7 @@ interface StepExecution {
 /**
  * Executes a step unless the journal records it as done. After any error, the journal shows how far the step got.
  *
- * @param recheck - Is called before a delayed or repeated attempt, to verify that the step's preconditions still hold.
+ * @param recheck - Called before a delayed or repeated attempt, to verify that the step's preconditions still hold.
  * @throws PauseError, ProcessStoppedError or DiskFullError.
  */
 export async function executeStep(step: Step, context: RunContext, recheck?: () => Promise<void>): Promise<void> {
@@ -48,7 +48,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
   const { clock } = context.runtime.ports;
   const started = clock.elapsed();
   let untilMs = started + execution.limits.deadlineMs;
-  // These waits have their own timeouts, so they do not count against the step's timeout.
+  // Runs a wait that has its own timeout, and extends the step's deadline by the time that the wait took.
   const outsideDeadline = async (wait?: () => Promise<void>) => {
     const beganMs = clock.elapsed();
     await wait?.();
@@ -270,7 +270,7 @@ function assertReachableAtDeadline(
 ): void {
   if (context.runtime.ports.clock.elapsed() < untilMs) return;
   const host = getUnresponsiveHostName(error);
-  // An unreachable node pauses the run, because it is no reason to undo anything in its guests.
+  // If the guest's node is unreachable, the pause blames the node, so that the guest's update is not treated as failed and undone.
   if (isMachineStep(step) && step.guest !== undefined && host !== undefined && host !== step.node)
     throw createUnresponsiveHostPause(host, error, when);
   if (limits.silenceMs !== undefined && error instanceof ShellError) throw createUnresponsiveHostPause(step.node, error, when);

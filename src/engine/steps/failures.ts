@@ -40,7 +40,7 @@ function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedErr
   return `it is in step ${id}; running tasks will finish, and no new ones are started`;
 }
 
-/** Nothing starts these guests before the run continues. */
+/** Lists the guests that the run has shut down, because they stay down until the run is resumed. */
 function formatStoppedGuests(context: RunContext): string {
   const titles = context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' ? [change.title] : []));
   return titles.length === 0 ? '' : `; stopped until the run continues: ${titles.join(', ')}`;

@@ -1,10 +1,10 @@
-/** Names a machine that keeps its step from starting. Until a step has started, the journal shows nothing about it. */
+/** Warns when a step cannot start because its machine is slow to respond. Without the warning, the journal would show nothing. */
 import { formatDuration } from '../../model/text/format.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
 import { reachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
 
-/** A timer is needed because a single question may take minutes on an overloaded machine. */
+/** The warning comes from a timer, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;
 
 export interface SlownessWatch {

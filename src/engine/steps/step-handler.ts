@@ -17,8 +17,8 @@ export interface StepHandler<S, R extends StepMemo = StepMemo> {
   /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
   remember?(step: S, context: RunContext): Promise<R>;
   /**
-   * Reports what currently depends on the machine, or nothing if the machine has already restarted. The executor passes the result to the
-   * disruption gate before each attempt. Steps that reboot, restart, shut down or roll back must implement it.
+   * Reports what currently depends on the machine, or nothing if the machine has already restarted. Before each attempt, the executor uses
+   * the result to decide whether the machine may be taken down. Steps that reboot, restart, shut down or roll back must implement it.
    */
   dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<Dependency>[]>;
   /**

@@ -35,7 +35,8 @@ export interface StepLimits {
   /** The maximum number of attempts. A step is retried only if it clearly did not take effect. */
   readonly attempts: number;
   /**
-   * The run pauses if the machine is unreachable for longer than this. It is missing for steps such as a reboot, where that is expected.
+   * The run pauses if the machine is unreachable for longer than this. Undefined for steps such as a reboot, during which the machine is
+   * expected to be unreachable.
    */
   readonly silenceMs?: number;
 }

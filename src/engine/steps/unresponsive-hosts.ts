@@ -12,7 +12,7 @@ export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
 /**
  * Creates the pause for a host that stopped responding.
  *
- * @param suffix - Is appended to the headline to say when it happened. It may be empty.
+ * @param suffix - Text appended to the headline to say when the host stopped responding. It may be empty.
  */
 export function createUnresponsiveHostPause(host: string, error: Error, suffix: string): PauseError {
   const [what, next] = describeHostFailure(host, error);
@@ -26,7 +26,8 @@ export function getUnresponsiveHostName(error: unknown): string | undefined {
 }
 
 /**
- * This delay outlasts a brief network interruption. A query can hang for another 30 s, so an unreachable node is reported within a minute.
+ * The warning is delayed so that a brief network interruption does not trigger it. A query can hang for another 30 s, so an unreachable
+ * node is reported within a minute.
  */
 const warnAfterMs = 30_000;
 
@@ -84,7 +85,7 @@ const graceMs = 10_000;
 
 /**
  * Aborts read-only commands shortly after the process is asked to stop, because a hung node would use up the two minutes that systemd
- * allows. Commands that change something are always awaited, because their outcome would otherwise be unknown.
+ * allows the service for stopping. Commands that change something are always awaited, because their outcome would otherwise be unknown.
  */
 export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Clock): Shell {
   // All queries share one abort listener, because dozens of nodes are queried at once.

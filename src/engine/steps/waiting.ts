@@ -14,7 +14,7 @@ export function getPollIntervalMs(waitedMs: number, pollMs: number, maxMs = 10_0
   return Math.max(pollMs, Math.min(Math.round(waitedMs / 30), maxMs));
 }
 
-/** The keys consist of the host name and the name of the work. */
+/** The background work that is being watched on hosts, keyed by `HOST WORK`. */
 export type CompletionWatches = Map<string, CompletionWatch>;
 
 export interface WaitContext {
@@ -30,7 +30,7 @@ interface CompletionWatch {
   readonly host: string;
   /** Resolves when the work has ended, and otherwise never settles. */
   readonly end: Promise<void>;
-  /** `reported` means that a sleeper has already been woken. If the work turns out not to be done, polling continues by the clock. */
+  /** `reported` means that the end of the work has already cut one sleep short. Later sleeps last their full interval. */
   state: 'pending' | 'ended' | 'reported';
 }
 
@@ -40,7 +40,8 @@ const maxWatchesPerHost = 4;
 /**
  * Asks the host to report when some work ends, so that a sleep can be cut short. If the host cannot do that, normal polling applies.
  *
- * @param wait - Waits once on the host. It is not called while an earlier call is pending, and it must not reject.
+ * @param wait - Blocks until the work ends on the host, or times out. It is not called while an earlier call is pending, and it must not
+ * reject.
  */
 export function watchForCompletion(host: string, what: string, wait: () => Promise<CompletionWaitResult>, context: WaitContext): void {
   const { watches } = context;
@@ -62,8 +63,8 @@ export function watchForCompletion(host: string, what: string, wait: () => Promi
 }
 
 /**
- * Returns true if the host has reported completion. It does so only once, because a failing query would otherwise be repeated without any
- * delay.
+ * Returns true if the host has reported completion. The watch is then removed, so that a caller whose follow-up query fails does not retry
+ * in a tight loop.
  */
 export function consumeCompletion(host: string, what: string, context: WaitContext): boolean {
   const state = context.watches.get(`${host} ${what}`)?.state;
@@ -108,7 +109,7 @@ export interface RetryOptions {
   /** Says what is blocked while the retries last, such as `cannot lock the cluster`. */
   readonly what: string;
   readonly next: string;
-  /** Is called once if the retries last long enough to be worth reporting. */
+  /** Called once if the retries last long enough to be worth reporting. */
   readonly onLongWait: (reason: PauseReason) => Promise<void>;
   /** Returns a clearer cause than the error message, if it can find one. It may throw a transient error. */
   readonly diagnose?: () => Promise<string | undefined>;
