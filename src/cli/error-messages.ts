@@ -53,7 +53,7 @@ export function explainError(error: unknown): ErrorExplanation {
       next: [
         ...(error.before?.loans ?? []).map(
           (loan) =>
-            `${describeTemporaryChange(loan)}, according to the readable part: if that is still so, undo it with: ${formatRevertCommand(loan)}`,
+            `${describeTemporaryChange(loan)}, according to the readable part of the journal; if this change is still in place, undo it with: ${formatRevertCommand(loan)}`,
         ),
         `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
       ].join('; '),

@@ -155,7 +155,8 @@ async function approve(session: CliSession, plan: string): Promise<PageActionRes
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
   if (timer === 'any-plan')
     return { said: 'The plan is approved, but the timer does not require an approval: see the timer setting in the configuration' };
-  if (next === undefined) return { said: 'The plan is approved, but the timer is off: systemctl enable --now proxroll.timer' };
+  if (next === undefined)
+    return { said: 'The plan is approved, but the timer is off; turn it on with: systemctl enable --now proxroll.timer' };
   return { said: `The plan is approved, and the timer runs it at ${formatDateTime(next.startsMs)}` };
 }
 

@@ -75,7 +75,7 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
     throw new CommandRefusedError(
       `${node} was not put on hold: runs would ignore the hold file`,
       `hold_paths in the configuration does not include ${path}`,
-      `add ${path} to hold_paths, or write one of its files on ${node} by hand`,
+      `add ${path} to hold_paths, or create one of the files listed there on ${node} by hand`,
     );
   const actions = await session.connect();
   const existing = (await actions.readHoldFiles(node)).find((file) => file.path === path);

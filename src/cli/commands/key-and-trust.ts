@@ -70,7 +70,7 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
     throw new CommandRefusedError(
       `${name} was not trusted: it does not present the ${what} ${fingerprint ?? ''}`,
       `it presents ${presented.map((candidate) => candidate.fingerprint).join(', ')}`,
-      'another machine may answer at this address; compare the fingerprints on the machine itself',
+      'a different machine may be answering at this address; compare the fingerprints on the machine itself',
     );
   if (known === undefined && fingerprint === undefined) {
     const previousKeys = trusted.length === 0 ? '' : `, which differs from the trusted ${trusted.join(' or ')}`;
@@ -98,7 +98,7 @@ async function findControllerTarget(name: string, config: Config, keys: MachineK
     throw new CommandRefusedError(
       `${controllerName} did not present a certificate`,
       `${address}: ${error.message}`,
-      `check that it is running and that the port is right: UniFi OS Server uses 11443, a controller without a console 8443 (machines.${controllerName}.port)`,
+      `check that it is running and that the port is right: UniFi OS Server uses 11443, and a self-hosted controller uses 8443 (machines.${controllerName}.port)`,
     );
   });
   const compare = 'look at the SHA-256 fingerprint that your browser shows for this address';

@@ -86,12 +86,12 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const { startsMs, isAnnounced } = next;
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
-  if (remainingMs > advanceNoticeMs) return `${start}; you get the plan a day ahead`;
+  if (remainingMs > advanceNoticeMs) return `${start}; its plan will be sent a day before`;
   if (isAnnounced) return `${start}; it has already been announced, or there was nothing to announce`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions);
-  if (blockingRun?.exit === Exit.busy) return `${start}; you get the plan once the current run has ended`;
+  if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
   const isNew = blockingRun === undefined || blockingRun.state === undefined || needsOperator(blockingRun.state);
   const { findings, plan, snapshot } = await actions.plan({
@@ -100,7 +100,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > advanceNoticeMs / 2)
-    return `${start}; you get the plan later, because at the moment ${transientBlockers[0]?.what ?? ''}`;
+    return `${start}; its plan will be sent later, because at the moment ${transientBlockers[0]?.what ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;

@@ -144,7 +144,7 @@ async function tryRefresh(localShell: HostShell): Promise<boolean> {
 function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   const otherHolder = async () => {
     const holder = await runQuery(localShell, lockHolderQuery);
-    if (holder === 'free') return 'nobody, but this run no longer holds it';
+    if (holder === 'free') return 'an unknown holder (the lock no longer names this run)';
     return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
   };
   return {

@@ -81,7 +81,7 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
       const remaining = context.state().loans.filter((change) => ('node' in change ? change.node : change.home) === step.node);
-      const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'somebody asked to stop';
+      const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'proxroll was asked to stop';
       await context.record({
         type: 'warned',
         subject: step.node,

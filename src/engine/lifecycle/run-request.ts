@@ -38,7 +38,7 @@ export function toRunArguments({ nodes, plan, configFile, debug, rebootOnly, ren
 export async function saveRunRequest(store: StateStore, request: RunRequest): Promise<void> {
   const args = toRunArguments(request);
   const unsafe = args.find((argument) => !isSafeSystemdArgument(argument));
-  if (unsafe !== undefined) throw new TypeError(`not a plain word: ${unsafe}`);
+  if (unsafe !== undefined) throw new TypeError(`the argument contains characters that systemd would interpret: ${unsafe}`);
   await store.write(path, `PROXROLL_ARGS=${args.join(' ')}\n`);
 }
 

@@ -125,7 +125,7 @@ function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): re
   return stages.later
     .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
     .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
-      return { subject: name, why: `none are configured; for example settings, run: ${linesFrom}`, lift: linesFrom };
+      return { subject: name, why: `none are configured; to see an example configuration, run: ${linesFrom}`, lift: linesFrom };
     });
 }
 

@@ -223,7 +223,7 @@ async function acquireLockForNewRun(
   run: string,
 ): Promise<LockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
-    const next = 'pvecm status; when the cluster has quorum, start again';
+    const next = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
     return await acquireClusterLock(runtime, initialState, run, { timeoutMs: 60_000, stop, next, onLongWait: () => Promise.resolve() });
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;

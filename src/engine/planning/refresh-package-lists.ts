@@ -49,9 +49,9 @@ async function refreshOneMachine(
       check: 'packages',
       severity: failure.passes ? 'warning' : severity,
       subject: on.name,
-      what: `the package lists of ${on.name} could not be refreshed, so more may be pending than is shown`,
+      what: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
       seen: failure.seen,
-      next: `check the error by running on ${on.name}: ${refresh.join(' ')}`,
+      next: `to see the error, run this on ${on.name}: ${refresh.join(' ')}`,
     },
   ];
 }

@@ -6,7 +6,7 @@ import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { parseMaintenanceWindow, getWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
 
-const nextWindowHint = 'it continues in the next window, by proxroll.timer or with: proxroll resume';
+const nextWindowHint = 'proxroll.timer continues the run in the next window; or continue it yourself then: proxroll resume';
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
 export interface TurnTimeEstimate {
@@ -44,7 +44,7 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
     throw new PauseError('run.deadline', {
       what: `${machine} was not started: the run would exceed its time limit`,
       seen: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
-      next: 'start the rest as a new run (proxroll cancel, then start it again), or raise deadlines.run, then: proxroll resume',
+      next: 'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
 }
 

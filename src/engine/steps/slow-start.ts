@@ -21,7 +21,7 @@ export function watchForSlowness({ node }: Step, context: RunContext): SlownessW
   let warning: WarningEvent | undefined;
   const warned = context.runtime.ports.clock.sleep(warnAfterMs, timer.signal).then(async () => {
     if (timer.signal.aborted) return;
-    const what = `the run has waited ${formatDuration(warnAfterMs)} for an answer before its next step: ${reason}`;
+    const what = `the run has waited ${formatDuration(warnAfterMs)} for this machine to respond, and cannot start the next step yet: ${reason}`;
     warning = { type: 'warned', subject: node, what, next: `check the load and the console of ${node}` };
     await context.record(warning);
   });

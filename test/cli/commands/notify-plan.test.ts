@@ -65,7 +65,7 @@ const silent: readonly [why: string, config: string, change: (service: Simulated
     'it is more than a day away',
     '',
     (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs),
-    /you get the plan a day ahead/,
+    /its plan will be sent a day before/,
   ],
   ['the configuration says so', 'announce_runs: false', () => undefined, /announce_runs/],
   ['the cluster is on hold', '', (service) => service.calls(['hold', '--cluster', '--until', '2026-03-03']), /on hold/],

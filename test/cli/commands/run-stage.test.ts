@@ -45,7 +45,7 @@ test('a stage that there is not, and nodes without their stage, must be refused 
 test('a stage without machines must be said to have none, with the command that prints the lines for it', async () => {
   const service = await SimulatedProgram.make({ world: three, ownNode: 'pve1', config: 'guests: { default: migrate }' });
   const { out } = await service.calls(['plan', '--stage', 'guests']);
-  assert.match(out, /^ {2}guests +none are configured; for example settings, run: proxroll guests$/m);
+  assert.match(out, /^ {2}guests +none are configured; to see an example configuration, run: proxroll guests$/m);
   assert.doesNotMatch((await service.calls(['plan'])).out, /none are configured/);
 });
 
