@@ -129,7 +129,7 @@ check_style() {
   return "$status"
 }
 
-# $1: which part of the longest series of chance, as test/seeds-to.ts reads it.
+# $1: which part of the longest series of chance, as test/test-sampling.ts reads it.
 unit_tests() {
   # One that hangs must be told of, and not take the whole time that there is.
   PROXROLL_TEST_PART=$1 timeout --kill-after=1m 60m node test/all.mjs

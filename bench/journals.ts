@@ -11,11 +11,11 @@ import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders.ts';
 import { step } from '../test/report/run-fixtures.ts';
-import { withPeak } from './child.ts';
-import { atMost, mebibytesText, secondsText, type Bench } from './figure.ts';
-import { largeSite, type SiteSize } from './large-site.ts';
+import { measureNodeProcess } from './measure-process.ts';
+import { buildMaxBudget, formatMebibytes, formatSeconds, type Benchmark } from './measurement.ts';
+import { buildLargeClusterState, type ClusterSize } from './large-cluster.ts';
 
-export const journals: Bench = {
+export const journalReadingBenchmark: Benchmark = {
   name: 'journals',
   about: 'CPU time and memory of reading years of journals of a large cluster',
   measure: async (_args, size) => {
@@ -23,10 +23,10 @@ export const journals: Bench = {
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
     try {
       let bytes = 0;
-      const events = eventsOf(site, 1);
+      const events = buildLargeRunEvents(site, 1);
       for (let at = 0; at < runs; at++) {
         const run = `2026${`${1 + Math.floor(at / 28)}`.padStart(2, '0')}${`${1 + (at % 28)}`.padStart(2, '0')}-0400-aaaa`;
-        const text = journalOf(run, events);
+        const text = buildJournalText(run, events);
         bytes += text.length;
         await mkdir(join(folder, 'state/runs', run), { recursive: true });
         await writeFile(join(folder, 'state', getJournalPath(run)), text);
@@ -42,11 +42,11 @@ export const journals: Bench = {
         target: 'node18.19',
         logLevel: 'error',
       });
-      const status = await withPeak([program, join(folder, 'state')]);
-      const long = journalOf('20260101-0400-bbbb', eventsOf(site, rounds));
+      const status = await measureNodeProcess([program, join(folder, 'state')]);
+      const long = buildJournalText('20260101-0400-bbbb', buildLargeRunEvents(site, rounds));
       const lines = long.split('\n').length - 1;
-      const readMs = cpuMs(() => parseJournal('20260101-0400-bbbb', long));
-      const one = journalOf('20260101-0400-cccc', events);
+      const readMs = measureCpuMs(() => parseJournal('20260101-0400-bbbb', long));
+      const one = buildJournalText('20260101-0400-cccc', events);
       const parts = {
         run: '20260101-0400-cccc',
         files: { 'journal.jsonl': one },
@@ -54,27 +54,27 @@ export const journals: Bench = {
         version: '0',
         redact: (text: string) => text,
       };
-      const bundleMs = cpuMs(() => buildSupportBundle(parts));
+      const bundleMs = measureCpuMs(() => buildSupportBundle(parts));
       return [
         {
-          what: `status with ${runs} runs, ${mebibytesText(bytes)} of journals`,
-          measured: `${secondsText(status.cpuMs)} of CPU`,
-          budget: atMost(status.cpuMs, 1_000, '1 s'),
+          what: `status with ${runs} runs, ${formatMebibytes(bytes)} of journals`,
+          measured: `${formatSeconds(status.cpuMs)} of CPU`,
+          budget: buildMaxBudget(status.cpuMs, 1_000, '1 s'),
         },
         {
           what: 'its peak memory',
-          measured: mebibytesText(status.peakBytes),
-          budget: atMost(status.peakBytes, 150 * 1024 ** 2, '150 MiB'),
+          measured: formatMebibytes(status.peakBytes),
+          budget: buildMaxBudget(status.peakBytes, 150 * 1024 ** 2, '150 MiB'),
         },
         {
           what: `a journal of ${lines.toLocaleString('en')} events`,
-          measured: `${secondsText(readMs)} of CPU`,
-          budget: atMost(readMs, 1_000, '1 s'),
+          measured: `${formatSeconds(readMs)} of CPU`,
+          budget: buildMaxBudget(readMs, 1_000, '1 s'),
         },
         {
           what: `bundle of a run with ${site.guests.toLocaleString('en')} guests`,
-          measured: `${secondsText(bundleMs)} of CPU`,
-          budget: atMost(bundleMs, 5_000, '5 s'),
+          measured: `${formatSeconds(bundleMs)} of CPU`,
+          budget: buildMaxBudget(bundleMs, 5_000, '5 s'),
         },
       ];
     } finally {
@@ -87,8 +87,8 @@ export const journals: Bench = {
  * Builds the events of a run in which every node is drained, is patched and gets its guests back.
  * @param rounds How many times each guest migrates away and back.
  */
-export function eventsOf(size: SiteSize, rounds: number): readonly RunEvent[] {
-  const state = largeSite(size);
+export function buildLargeRunEvents(size: ClusterSize, rounds: number): readonly RunEvent[] {
+  const state = buildLargeClusterState(size);
   const plan = buildClusterPlan(state, config(), []);
   const guests = state.guests.known ? state.guests.value : [];
   const kinds = ['drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const;
@@ -116,7 +116,7 @@ export function eventsOf(size: SiteSize, rounds: number): readonly RunEvent[] {
   return [{ type: 'plan.made', plan }, ...turns, { type: 'run.finished', patched: [], left: [] }];
 }
 
-export function journalOf(run: string, events: readonly RunEvent[]): string {
+export function buildJournalText(run: string, events: readonly RunEvent[]): string {
   const began: RunEvent = { type: 'run.began', run, node: 'pve1', bootId: 'b1', version: '0', cluster: 'prod', only: [] };
   let before = '';
   return [began, ...events]
@@ -128,7 +128,7 @@ export function journalOf(run: string, events: readonly RunEvent[]): string {
     .join('');
 }
 
-function cpuMs(work: () => unknown): number {
+function measureCpuMs(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
   const { user, system } = process.cpuUsage(before);

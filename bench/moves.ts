@@ -3,29 +3,29 @@ import { findMemoryShortage, computeMinMovedBytes, simulateGreedyMoves } from '.
 import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
 import { solveWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
 import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
-import { atMost, medianOf, type Bench, type Figure } from './figure.ts';
-import { randomCluster, smallCluster } from './random-cluster.ts';
+import { buildMaxBudget, computeMedian, type Benchmark, type Measurement } from './measurement.ts';
+import { generatePlacementProblem, generateSmallPlacementProblem } from './random-cluster.ts';
 
 const sizes = [3, 5, 8, 16, 32];
-const fills = [0.5, 0.65, 0.75];
+const memoryFillRatios = [0.5, 0.65, 0.75];
 
-export const moves: Bench = {
+export const migrationVolumeBenchmark: Benchmark = {
   name: 'moves',
   about: 'memory migrated in a run relative to the lower bound, on random clusters by node count and memory usage',
   measure: (_args, size) => {
     const figures = (size === 'tiny' ? [3] : sizes).flatMap((nodes) =>
-      fills.flatMap((filled) => row(nodes, filled, size === 'tiny' ? 5 : 200)),
+      memoryFillRatios.flatMap((filled) => measureClusterSize(nodes, filled, size === 'tiny' ? 5 : 200)),
     );
-    return Promise.resolve([...figures, ...triedEverything(size === 'tiny' ? 20 : 4_000)]);
+    return Promise.resolve([...figures, ...measureExhaustiveSearch(size === 'tiny' ? 20 : 4_000)]);
   },
 };
 
 /** Counts what the exhaustive search solves where the heuristics fail, to show whether it is worth its code and its second of CPU time. */
-function triedEverything(clusters: number): readonly Figure[] {
+function measureExhaustiveSearch(clusters: number): readonly Measurement[] {
   const found = { planned: 0, impossible: 0, 'not-found': 0 };
   let candidates = 0;
   for (let seed = 1; seed <= clusters; seed++) {
-    const problem = smallCluster(new SeededRandom(seed).stream('small clusters'));
+    const problem = generateSmallPlacementProblem(new SeededRandom(seed).stream('small clusters'));
     if (findMemoryShortage(problem) !== undefined) continue;
     candidates += 1;
     if (solveWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
@@ -38,7 +38,7 @@ function triedEverything(clusters: number): readonly Figure[] {
   ];
 }
 
-interface Tally {
+interface PlacementTally {
   readonly ours: number[];
   /** The ratios to a simpler bound that is not always reachable: all guest memory, plus that of the emptiest node a second time. */
   readonly plannedToSimpleBound: number[];
@@ -50,8 +50,8 @@ interface Tally {
   naiveAvoidableStrands: number;
 }
 
-function row(nodeCount: number, filled: number, clusters: number): readonly Figure[] {
-  const tally: Tally = {
+function measureClusterSize(nodeCount: number, filled: number, clusters: number): readonly Measurement[] {
+  const tally: PlacementTally = {
     ours: [],
     plannedToSimpleBound: [],
     naive: [],
@@ -63,7 +63,7 @@ function row(nodeCount: number, filled: number, clusters: number): readonly Figu
   const before = process.cpuUsage();
   for (let seed = 1; seed <= clusters; seed++) {
     const draw = new SeededRandom(seed).stream(`${nodeCount} nodes, ${filled}`);
-    count(randomCluster(nodeCount, filled, draw), draw, tally);
+    tallyCluster(generatePlacementProblem(nodeCount, filled, draw), draw, tally);
   }
   const used = process.cpuUsage(before);
   const title = `${nodeCount} nodes, ${(filled * 100).toFixed(0)} %`;
@@ -73,34 +73,34 @@ function row(nodeCount: number, filled: number, clusters: number): readonly Figu
     {
       what: `${title}: planned`,
       measured: `${ours.length} of ${clusters}, ${tally.impossible} impossible, ${tally.notFound} not found; ${cpu}`,
-      budget: atMost(tally.notFound, 0, '0 not found'),
+      budget: buildMaxBudget(tally.notFound, 0, '0 not found'),
     },
     ...(ours.length === 0
       ? []
       : [
           {
             what: `${title}: memory migrated, median`,
-            measured: ratioText(medianOf(ours)),
-            budget: atMost(medianOf(ours), 1.03, '1.03 times the bound'),
+            measured: formatRatio(computeMedian(ours)),
+            budget: buildMaxBudget(computeMedian(ours), 1.03, '1.03 times the bound'),
           },
           {
             what: `${title}: memory migrated, worst`,
-            measured: ratioText(Math.max(...ours)),
-            budget: atMost(Math.max(...ours), 1.1, '1.10 times the bound'),
+            measured: formatRatio(Math.max(...ours)),
+            budget: buildMaxBudget(Math.max(...ours), 1.1, '1.10 times the bound'),
           },
         ]),
     {
       what: `${title}: without a plan`,
-      measured: `strands guests in ${tally.naiveStrands}, needlessly in ${tally.naiveAvoidableStrands}; otherwise ${naive.length === 0 ? 'nothing to compare' : `${ratioText(medianOf(naive))} median, ${ratioText(Math.max(...naive))} worst`}`,
+      measured: `strands guests in ${tally.naiveStrands}, needlessly in ${tally.naiveAvoidableStrands}; otherwise ${naive.length === 0 ? 'nothing to compare' : `${formatRatio(computeMedian(naive))} median, ${formatRatio(Math.max(...naive))} worst`}`,
     },
   ];
 }
 
-function count(cluster: PlacementProblem, draw: RandomStream, tally: Tally): void {
+function tallyCluster(cluster: PlacementProblem, draw: RandomStream, tally: PlacementTally): void {
   const plan = solvePlacement(cluster);
   if (plan.kind === 'planned') {
     tally.ours.push(plan.movedBytes / plan.boundBytes);
-    tally.plannedToSimpleBound.push(plan.movedBytes / simpleBound(cluster));
+    tally.plannedToSimpleBound.push(plan.movedBytes / computeSimpleBound(cluster));
   } else if (plan.kind === 'impossible') tally.impossible += 1;
   else tally.notFound += 1;
   const shuffled = <T>(list: readonly T[]): readonly T[] =>
@@ -116,11 +116,11 @@ function count(cluster: PlacementProblem, draw: RandomStream, tally: Tally): voi
   }
 }
 
-function simpleBound({ nodes, guests }: PlacementProblem): number {
+function computeSimpleBound({ nodes, guests }: PlacementProblem): number {
   const loads = nodes.map((_, node) => guests.reduce((sum, guest) => sum + (guest.node === node ? guest.bytes : 0), 0));
   return loads.reduce((sum, load) => sum + load, 0) + Math.min(...loads);
 }
 
-function ratioText(ratio: number): string {
+function formatRatio(ratio: number): string {
   return ratio.toFixed(3);
 }

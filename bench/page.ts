@@ -10,15 +10,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { getJournalPath } from '../src/engine/journal/journal.ts';
-import { selfSigned } from '../test/certificate.ts';
+import { createSelfSignedCertificate } from '../test/certificate.ts';
 import { startFakeProxmoxLogin, createTicket } from '../test/web/fake-proxmox-login.ts';
-import { serviceThrift } from './built.ts';
-import { atMost, mebibytesText, medianOf, secondsText, type Bench } from './figure.ts';
-import { eventsOf, journalOf } from './journals.ts';
+import { readServiceMemorySettings } from './build-outputs.ts';
+import { buildMaxBudget, formatMebibytes, computeMedian, formatSeconds, type Benchmark } from './measurement.ts';
+import { buildLargeRunEvents, buildJournalText } from './journals.ts';
 
 const run = '20261122-0400-aaaa';
 
-export const page: Bench = {
+export const webPageBenchmark: Benchmark = {
   name: 'page',
   about: 'size, memory and idle CPU usage of the web page, and how quickly it shows a new event',
   measure: async (_args, size) => {
@@ -26,20 +26,20 @@ export const page: Bench = {
       size === 'tiny' ? [{ nodes: 3, guests: 9 }, 1, 100, 1] : ([{ nodes: 16, guests: 300 }, 10, 30_000, 5] as const);
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
     const login = await startFakeProxmoxLogin();
-    const events = eventsOf(site, 1);
-    const lines = journalOf(run, events).split(/(?<=\n)/);
+    const events = buildLargeRunEvents(site, 1);
+    const lines = buildJournalText(run, events).split(/(?<=\n)/);
     // The journal starts at the middle of the run. Later lines are appended as live events.
     const middle = Math.floor(lines.length / 2);
     const journal = join(folder, 'state', getJournalPath(run));
-    await write(journal, lines.slice(0, middle).join(''));
+    await writeFileWithFolders(journal, lines.slice(0, middle).join(''));
     for (let at = 0; at < earlier; at++) {
       const before = `202611${String(10 + at)}-0400-aaaa`;
-      await write(join(folder, 'state', getJournalPath(before)), journalOf(before, events));
+      await writeFileWithFolders(join(folder, 'state', getJournalPath(before)), buildJournalText(before, events));
     }
-    const { key, cert } = selfSigned();
+    const { key, cert } = createSelfSignedCertificate();
     await Promise.all([writeFile(join(folder, 'key.pem'), key), writeFile(join(folder, 'cert.pem'), cert)]);
-    const { flags, env } = size === 'tiny' ? { flags: [], env: {} } : serviceThrift();
-    const server = spawn(process.execPath, [...flags, await built(folder), folder, login.api], {
+    const { flags, env } = size === 'tiny' ? { flags: [], env: {} } : readServiceMemorySettings();
+    const server = spawn(process.execPath, [...flags, await bundlePageServer(folder), folder, login.api], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, ...env, UV_THREADPOOL_SIZE: '1' },
     });
@@ -56,36 +56,36 @@ export const page: Bench = {
       const live = await get('/live');
       let received = '';
       live.setEncoding('utf8').on('data', (text: string) => (received += text));
-      await until(() => received.includes('event: events'));
-      const cpuBeforeMs = await cpuMs(server.pid);
+      await waitUntil(() => received.includes('event: events'));
+      const cpuBeforeMs = await readProcessCpuMs(server.pid);
       await sleep(quietMs);
-      const cpu = ((await cpuMs(server.pid)) - cpuBeforeMs) / quietMs;
+      const cpu = ((await readProcessCpuMs(server.pid)) - cpuBeforeMs) / quietMs;
       const waits: number[] = [];
       for (const line of lines.slice(middle, middle + rounds)) {
         received = '';
         const atMs = performance.now();
         await appendFile(journal, line);
-        await until(() => received.includes('event: events'));
+        await waitUntil(() => received.includes('event: events'));
         waits.push(performance.now() - atMs);
       }
       const status = await readFile(`/proc/${String(server.pid)}/status`, 'utf8');
       const bytes = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const peakBytes = Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1]) * 1024;
-      const waitMs = medianOf(waits);
+      const waitMs = computeMedian(waits);
       return [
         {
           what: 'the first view, not compressed',
           measured: `${(firstView / 1024).toFixed(1)} KiB`,
-          budget: atMost(firstView, 20 * 1024, '20 KiB'),
+          budget: buildMaxBudget(firstView, 20 * 1024, '20 KiB'),
         },
         {
           what: `memory with ${site.nodes} nodes and ${site.guests} guests`,
-          measured: mebibytesText(bytes),
-          budget: atMost(bytes, 60 * 1024 ** 2, '60 MiB'),
+          measured: formatMebibytes(bytes),
+          budget: buildMaxBudget(bytes, 60 * 1024 ** 2, '60 MiB'),
         },
-        { what: 'its peak', measured: mebibytesText(peakBytes) },
-        { what: 'CPU while a run is quiet', measured: `${(cpu * 100).toFixed(2)} % of a core`, budget: atMost(cpu, 0.01, '1 %') },
-        { what: 'delay until a new event is sent', measured: secondsText(waitMs), budget: atMost(waitMs, 1000, '1 s') },
+        { what: 'its peak', measured: formatMebibytes(peakBytes) },
+        { what: 'CPU while a run is quiet', measured: `${(cpu * 100).toFixed(2)} % of a core`, budget: buildMaxBudget(cpu, 0.01, '1 %') },
+        { what: 'delay until a new event is sent', measured: formatSeconds(waitMs), budget: buildMaxBudget(waitMs, 1000, '1 s') },
       ];
     } finally {
       server.kill();
@@ -95,12 +95,12 @@ export const page: Bench = {
   },
 };
 
-async function write(file: string, text: string): Promise<void> {
+async function writeFileWithFolders(file: string, text: string): Promise<void> {
   await mkdir(join(file, '..'), { recursive: true });
   await writeFile(file, text);
 }
 
-async function built(folder: string): Promise<string> {
+async function bundlePageServer(folder: string): Promise<string> {
   const outfile = join(folder, 'page-server.mjs');
   await build({
     entryPoints: [fileURLToPath(new URL('page-server.ts', import.meta.url))],
@@ -120,14 +120,14 @@ async function built(folder: string): Promise<string> {
 }
 
 /** Returns the CPU time of a process and its children. */
-async function cpuMs(pid: number | undefined): Promise<number> {
+async function readProcessCpuMs(pid: number | undefined): Promise<number> {
   const stat = await readFile(`/proc/${String(pid)}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   // These fields hold the times of the process and its children, in hundredths of a second.
   return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * 10, 0);
 }
 
-async function until(condition: () => boolean): Promise<void> {
+async function waitUntil(condition: () => boolean): Promise<void> {
   const endMs = performance.now() + 30_000;
   while (!condition()) {
     if (performance.now() > endMs) throw new Error('the page sent no event within 30 s');

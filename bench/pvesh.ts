@@ -12,18 +12,18 @@ import { SimDisk } from '../sim/runtime/store.ts';
 import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
 import { World } from '../sim/world/world.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
-import { labPvesh } from './lab-figures.ts';
-import { atMost, medianOf, secondsText, type Bench, type Figure } from './figure.ts';
-import { finishedRun } from './simulated-run.ts';
+import { readLabPveshMeasurements } from './lab-measurements.ts';
+import { buildMaxBudget, computeMedian, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
+import { simulateFinishedRun } from './simulated-run.ts';
 
-export const pvesh: Bench = {
+export const pveshBenchmark: Benchmark = {
   name: 'pvesh',
   about:
     'pvesh processes, ssh round trips and CPU of a whole run, and of discovering 3, 5 and 16 nodes; pass a lab figures file to include real runs',
   measure: async ([figuresFile], size) => {
-    const figures: Figure[] = figuresFile === undefined ? [] : [...(await labPvesh(figuresFile))];
-    figures.push(...(await wholeRuns(size === 'tiny' ? [0] : [0, 1, 2, 3, 4, 5, 6])));
-    for (const nodes of size === 'tiny' ? [3] : [3, 5, 16]) figures.push(...(await oneLook(nodes)));
+    const figures: Measurement[] = figuresFile === undefined ? [] : [...(await readLabPveshMeasurements(figuresFile))];
+    figures.push(...(await measureWholeRuns(size === 'tiny' ? [0] : [0, 1, 2, 3, 4, 5, 6])));
+    for (const nodes of size === 'tiny' ? [3] : [3, 5, 16]) figures.push(...(await measureDiscovery(nodes)));
     return figures;
   },
 };
@@ -35,11 +35,11 @@ const cpuBudgetMs = 30_900;
  * Each command on the local node counts with its duration on an idle node (`measured-on-pve-9.2.md`), as if all of it were CPU time.
  * proxroll's own CPU time includes the simulated cluster. Both values are therefore overestimates.
  */
-async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
+async function measureWholeRuns(seeds: readonly number[]): Promise<readonly Measurement[]> {
   const runs: { readonly pvesh: number; readonly ownPveshMs: number; readonly othersMs: number; readonly proxrollMs: number }[] = [];
   for (const seed of seeds) {
     const before = process.cpuUsage();
-    const { calls, world } = await finishedRun(threeNodeWorld, seed);
+    const { calls, world } = await simulateFinishedRun(threeNodeWorld, seed);
     const { user, system } = process.cpuUsage(before);
     const isPvesh = ({ argv }: ShellCommand) => argv[0] === 'pvesh';
     const onOwn = calls.flatMap(({ own, commands }) => (own ? commands : []));
@@ -52,28 +52,32 @@ async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
     });
   }
   const maxProcesses = Math.max(...runs.map(({ pvesh: processes }) => processes));
-  const ownPveshMs = medianOf(runs.map((run) => run.ownPveshMs));
-  const othersMs = medianOf(runs.map((run) => run.othersMs));
+  const ownPveshMs = computeMedian(runs.map((run) => run.ownPveshMs));
+  const othersMs = computeMedian(runs.map((run) => run.othersMs));
   // The first run is used because it has to load and compile everything, like the real service.
   const proxrollMs = runs[0]?.proxrollMs ?? Number.NaN;
   const cpuMs = ownPveshMs + othersMs + proxrollMs;
   const title = 'whole run of 3 nodes';
   return [
-    { what: `${title}: pvesh processes, maximum of ${runs.length}`, measured: `${maxProcesses}`, budget: atMost(maxProcesses, 14, '14') },
+    {
+      what: `${title}: pvesh processes, maximum of ${runs.length}`,
+      measured: `${maxProcesses}`,
+      budget: buildMaxBudget(maxProcesses, 14, '14'),
+    },
     {
       what: `${title}: CPU time on the local node`,
-      measured: secondsText(cpuMs),
-      budget: atMost(cpuMs, cpuBudgetMs, secondsText(cpuBudgetMs)),
+      measured: formatSeconds(cpuMs),
+      budget: buildMaxBudget(cpuMs, cpuBudgetMs, formatSeconds(cpuBudgetMs)),
     },
-    { what: `${title}:   pvesh, at ${secondsText(defaultLatencies.pveshMs)} each`, measured: secondsText(ownPveshMs) },
-    { what: `${title}:   other commands, at their typical durations`, measured: secondsText(othersMs) },
-    { what: `${title}:   proxroll, simulated cluster included`, measured: secondsText(proxrollMs) },
+    { what: `${title}:   pvesh, at ${formatSeconds(defaultLatencies.pveshMs)} each`, measured: formatSeconds(ownPveshMs) },
+    { what: `${title}:   other commands, at their typical durations`, measured: formatSeconds(othersMs) },
+    { what: `${title}:   proxroll, simulated cluster included`, measured: formatSeconds(proxrollMs) },
   ];
 }
 
-async function oneLook(nodes: number): Promise<readonly Figure[]> {
+async function measureDiscovery(nodes: number): Promise<readonly Measurement[]> {
   const clock = new VirtualClock();
-  const world = new World(cluster(nodes, 20), clock, new SeededRandom(0));
+  const world = new World(buildWorld(nodes, 20), clock, new SeededRandom(0));
   const calls: ShellCall[] = [];
   const running = { now: 0, max: 0 };
   const isLocalPvesh = ({ own, commands }: ShellCall) => own && commands.some(({ argv }) => argv[0] === 'pvesh');
@@ -98,16 +102,20 @@ async function oneLook(nodes: number): Promise<readonly Figure[]> {
   const trips = world.nodes.slice(1).map(({ name }) => calls.filter(({ host }) => host === name).length);
   const maxTrips = Math.max(...trips);
   return [
-    { what: `${nodes} nodes: pvesh processes`, measured: `${processes}`, budget: atMost(processes, 4, '4') },
-    { what: `${nodes} nodes: concurrent pvesh processes, 137 MB each`, measured: `${running.max}`, budget: atMost(running.max, 2, '2') },
-    { what: `${nodes} nodes: ssh round trips to one node, at most`, measured: `${maxTrips}`, budget: atMost(maxTrips, 3, '3') },
+    { what: `${nodes} nodes: pvesh processes`, measured: `${processes}`, budget: buildMaxBudget(processes, 4, '4') },
+    {
+      what: `${nodes} nodes: concurrent pvesh processes, 137 MB each`,
+      measured: `${running.max}`,
+      budget: buildMaxBudget(running.max, 2, '2'),
+    },
+    { what: `${nodes} nodes: ssh round trips to one node, at most`, measured: `${maxTrips}`, budget: buildMaxBudget(maxTrips, 3, '3') },
     // Nodes are queried in parallel, so more nodes must not take longer.
-    { what: `${nodes} nodes: duration at the typical latencies`, measured: secondsText(clock.elapsed()) },
+    { what: `${nodes} nodes: duration at the typical latencies`, measured: formatSeconds(clock.elapsed()) },
   ];
 }
 
 /** The cluster uses HA and Ceph, so that discovery runs all of its queries. */
-function cluster(nodes: number, guestsPerNode: number): WorldSpec {
+function buildWorld(nodes: number, guestsPerNode: number): WorldSpec {
   const names = Array.from({ length: nodes }, (_, index) => `pve${index + 1}`);
   const guests = names.flatMap((on, node) =>
     Array.from(

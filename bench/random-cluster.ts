@@ -7,7 +7,7 @@ import type { RandomStream } from '../sim/runtime/random.ts';
  * Generates a mix of 128, 256 and 384 GiB nodes with guests of 1 to 32 GiB. The guests do not return to their original nodes.
  * @param filled The fraction of the cluster's memory that the guests use.
  */
-export function randomCluster(nodeCount: number, filled: number, draw: RandomStream): PlacementProblem {
+export function generatePlacementProblem(nodeCount: number, filled: number, draw: RandomStream): PlacementProblem {
   const below = (limit: number) => draw.int(limit);
   const nodes = Array.from({ length: nodeCount }, (_, index) => ({ name: `pve${index + 1}`, capacityBytes: (1 + below(3)) * 128 * gib }));
   const free = nodes.map((node) => node.capacityBytes);
@@ -26,7 +26,7 @@ export function randomCluster(nodeCount: number, filled: number, draw: RandomStr
 }
 
 /** Generates a home lab: nodes of different sizes with a few guests, some of which are restricted to certain nodes. */
-export function smallCluster(draw: RandomStream): PlacementProblem {
+export function generateSmallPlacementProblem(draw: RandomStream): PlacementProblem {
   const nodes = Array.from({ length: 2 + draw.int(4) }, (_, index) => ({
     name: `pve${index + 1}`,
     capacityBytes: 8 * 2 ** draw.int(4) * gib,

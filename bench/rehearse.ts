@@ -11,15 +11,15 @@ import { GiB } from '../sim/world/spec.ts';
 import type { GuestSpec, WorldSpec } from '../sim/world/spec.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
-import { builtProgram } from './built.ts';
-import { withPeak } from './child.ts';
-import { atMost, mebibytesText, medianOf, secondsText, type Bench, type Figure } from './figure.ts';
+import { getBuiltProgramArgs } from './build-outputs.ts';
+import { measureNodeProcess } from './measure-process.ts';
+import { buildMaxBudget, formatMebibytes, computeMedian, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
 
-export const rehearse: Bench = {
+export const rehearsalBenchmark: Benchmark = {
   name: 'rehearse',
   about: 'CPU time of rehearsing every single fault on 5 nodes with 100 guests, and CPU time and memory with 32 nodes and 1,000 guests',
   measure: async (_args, size) => {
-    const [rounds, world] = size === 'tiny' ? [1, cluster(1, 0)] : [3, cluster(5, 100)];
+    const [rounds, world] = size === 'tiny' ? [1, buildWorld(1, 0)] : [3, buildWorld(5, 100)];
     const config = configSchema.parse({});
     const plainMs: number[] = [];
     const faultsMs: number[] = [];
@@ -37,38 +37,46 @@ export const rehearse: Bench = {
         into.push((used.user + used.system) / 1000);
         rehearsals = report.singleFaults?.outcomes.length ?? 0;
       }
-    const median = medianOf(faultsMs);
-    const figures: Figure[] = [
-      await commandFigure(world, size, rounds),
-      { what: 'median of the rounds', measured: secondsText(median), budget: atMost(median, 5_000, '5 s') },
+    const median = computeMedian(faultsMs);
+    const figures: Measurement[] = [
+      await measureCommand(world, size, rounds),
+      { what: 'median of the rounds', measured: formatSeconds(median), budget: buildMaxBudget(median, 5_000, '5 s') },
       { what: 'rehearsals with one fault each', measured: `${rehearsals}` },
-      { what: 'a rehearsal of the whole run without faults', measured: secondsText(medianOf(plainMs)) },
+      { what: 'a rehearsal of the whole run without faults', measured: formatSeconds(computeMedian(plainMs)) },
     ];
-    return [...figures, ...(await largeFigures(size))];
+    return [...figures, ...(await measureLargeCluster(size))];
   },
 };
 
 /** Measures what an operator waits for: the built program in a new process, before any JIT compilation. */
-async function commandFigure(world: WorldSpec, size: 'whole' | 'tiny', rounds: number): Promise<Figure> {
+async function measureCommand(world: WorldSpec, size: 'whole' | 'tiny', rounds: number): Promise<Measurement> {
   const usedMs: number[] = [];
   await withScenario(world, async (file) => {
-    const args = [...builtProgram(size), 'rehearse', '--scenario', file, '--every-single-fault'];
-    for (let round = 0; round < rounds; round++) usedMs.push((await withPeak(args)).cpuMs);
+    const args = [...getBuiltProgramArgs(size), 'rehearse', '--scenario', file, '--every-single-fault'];
+    for (let round = 0; round < rounds; round++) usedMs.push((await measureNodeProcess(args)).cpuMs);
   });
-  const median = medianOf(usedMs);
-  return { what: 'the whole command in a new process', measured: secondsText(median), budget: atMost(median, 5_000, '5 s') };
+  const median = computeMedian(usedMs);
+  return { what: 'the whole command in a new process', measured: formatSeconds(median), budget: buildMaxBudget(median, 5_000, '5 s') };
 }
 
-async function largeFigures(size: 'whole' | 'tiny'): Promise<readonly Figure[]> {
-  return withScenario(cluster(32, 1000), async (file) => {
-    const rehearsal = [...builtProgram(size), 'rehearse', '--scenario', file];
-    const whole = await withPeak(rehearsal);
-    const faults = await withPeak([...rehearsal, '--every-single-fault']);
+async function measureLargeCluster(size: 'whole' | 'tiny'): Promise<readonly Measurement[]> {
+  return withScenario(buildWorld(32, 1000), async (file) => {
+    const rehearsal = [...getBuiltProgramArgs(size), 'rehearse', '--scenario', file];
+    const whole = await measureNodeProcess(rehearsal);
+    const faults = await measureNodeProcess([...rehearsal, '--every-single-fault']);
     return [
-      { what: '32 nodes, 1,000 guests', measured: secondsText(whole.cpuMs), budget: atMost(whole.cpuMs, 120_000, '120 s') },
-      { what: 'its peak memory', measured: mebibytesText(whole.peakBytes), budget: atMost(whole.peakBytes, 300 * 1024 ** 2, '300 MiB') },
-      { what: '32 nodes, 1,000 guests, with every single fault', measured: secondsText(faults.cpuMs) },
-      { what: 'its peak memory', measured: mebibytesText(faults.peakBytes), budget: atMost(faults.peakBytes, 300 * 1024 ** 2, '300 MiB') },
+      { what: '32 nodes, 1,000 guests', measured: formatSeconds(whole.cpuMs), budget: buildMaxBudget(whole.cpuMs, 120_000, '120 s') },
+      {
+        what: 'its peak memory',
+        measured: formatMebibytes(whole.peakBytes),
+        budget: buildMaxBudget(whole.peakBytes, 300 * 1024 ** 2, '300 MiB'),
+      },
+      { what: '32 nodes, 1,000 guests, with every single fault', measured: formatSeconds(faults.cpuMs) },
+      {
+        what: 'its peak memory',
+        measured: formatMebibytes(faults.peakBytes),
+        budget: buildMaxBudget(faults.peakBytes, 300 * 1024 ** 2, '300 MiB'),
+      },
     ];
   });
 }
@@ -89,7 +97,7 @@ async function withScenario<T>(world: WorldSpec, use: (file: string) => Promise<
 }
 
 /** Every node has updates. The guests come in four sizes, a quarter are containers, and HA manages a fifth of the VMs. */
-function cluster(nodes: number, guests: number): WorldSpec {
+function buildWorld(nodes: number, guests: number): WorldSpec {
   const one = threeNodeWorld.nodes['pve1'] ?? {};
   const names = Array.from({ length: nodes }, (_, index) => `pve${index + 1}`);
   const guest = (index: number): GuestSpec => ({

@@ -9,10 +9,10 @@ import type { ShellCall } from '../sim/runtime/shell.ts';
 import type { WorldSpec } from '../sim/world/spec.ts';
 import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
 import { World } from '../sim/world/world.ts';
-import type { Interval } from './intervals.ts';
+import type { TimeInterval } from './intervals.ts';
 import { allStages } from '../src/stages/index.ts';
 
-export interface TimedCall extends ShellCall {
+export interface TimedShellCall extends ShellCall {
   readonly atMs: number;
 }
 
@@ -20,9 +20,9 @@ export interface SimulatedRun {
   readonly world: World;
   readonly outcome: RunOutcome;
   readonly journal: readonly JournalEntry[];
-  readonly calls: readonly TimedCall[];
+  readonly calls: readonly TimedShellCall[];
   /** The intervals in which the HA manager reported a service as moving, from its decision until its first round after the arrival. */
-  readonly haMoves: readonly Interval[];
+  readonly haMoves: readonly TimeInterval[];
 }
 
 /** A run of this size that takes longer than a day is stuck. */
@@ -32,13 +32,13 @@ const limitMs = 24 * 3_600_000;
  * @param seed With seed 0, every operation takes its nominal time.
  * @throws Error if the run is stuck.
  */
-export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
+export async function simulateRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
   const clock = new VirtualClock();
   const world = new World(spec, clock, new SeededRandom(seed));
   const config = configSchema.parse(keys);
   const journal: JournalEntry[] = [];
-  const calls: TimedCall[] = [];
-  const haMoves = movesOfManager(world, clock);
+  const calls: TimedShellCall[] = [];
+  const haMoves = recordHaMoves(world, clock);
   const agent = new SimAgent<RunOutcome>({
     world,
     clock,
@@ -63,8 +63,8 @@ export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown 
 }
 
 /** Returns a list that keeps growing as the HA manager changes the states of its services. */
-function movesOfManager({ ha }: World, clock: VirtualClock): readonly Interval[] {
-  const moves: Interval[] = [];
+function recordHaMoves({ ha }: World, clock: VirtualClock): readonly TimeInterval[] {
+  const moves: TimeInterval[] = [];
   const since = new Map<string, number>();
   const { services } = ha;
   const setState = services.setState.bind(services);
@@ -82,8 +82,8 @@ function movesOfManager({ ha }: World, clock: VirtualClock): readonly Interval[]
 }
 
 /** @throws Error if the run does not finish, because measuring a blocked or paused run would be meaningless. */
-export async function finishedRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
-  const run = await simulatedRun(spec, seed, keys);
+export async function simulateFinishedRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
+  const run = await simulateRun(spec, seed, keys);
   const { outcome } = run;
   if (outcome.kind === 'finished') return run;
   const why =

@@ -33,7 +33,7 @@ process.exitCode = status ?? 1;
 /** No test runs until all files are imported, because one file's top-level code must not interfere with another file's tests. */
 function buildTestProgram(names) {
   return `import { test } from 'node:test';
-import '../../test/seldom-compiled.ts';
+import '../../test/v8-tuning.ts';
 const read = (async () => {
 ${names.map((name) => `  await import('../../test/${name}');\n`).join('')}})();
 test('${names.length} files with tests must be readable', () => read);

@@ -3,13 +3,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { figuresText } from '../bench/figure.ts';
-import { benches } from '../bench/index.ts';
-import { coveredMs, gaps } from '../bench/intervals.ts';
-import { labFiguresIn } from '../bench/lab-figures.ts';
-import { overhead } from '../bench/overhead.ts';
+import { formatMeasurements } from '../bench/measurement.ts';
+import { allBenchmarks } from '../bench/index.ts';
+import { sumCoveredTimeMs, findIntervalGaps } from '../bench/intervals.ts';
+import { readLabRunMetrics } from '../bench/lab-measurements.ts';
+import { overheadBenchmark } from '../bench/overhead.ts';
 
-for (const bench of benches)
+for (const bench of allBenchmarks)
   test(`runs the ${bench.name} benchmark`, async () => {
     const figures = await bench.measure([], 'tiny');
     assert.ok(figures.length > 0);
@@ -22,8 +22,8 @@ test('counts overlapping intervals once and finds the gaps between them', () => 
     { fromMs: 20, toMs: 40 },
     { fromMs: 60, toMs: 70 },
   ];
-  assert.equal(coveredMs(work), 40);
-  assert.deepEqual(gaps(work, { fromMs: 0, toMs: 80 }), [
+  assert.equal(sumCoveredTimeMs(work), 40);
+  assert.deepEqual(findIntervalGaps(work, { fromMs: 0, toMs: 80 }), [
     { fromMs: 0, toMs: 10 },
     { fromMs: 40, toMs: 60 },
     { fromMs: 70, toMs: 80 },
@@ -40,8 +40,8 @@ test('marks only the measurements that miss their budget', async (t) => {
   t.after(() => rm(folder, { recursive: true }));
   const file = join(folder, 'figures.json');
   await writeFile(file, lab.map((run) => `${JSON.stringify(run)}\n`).join(''));
-  assert.deepEqual(await labFiguresIn(file), lab);
-  const text = figuresText(await overhead.measure([file], 'whole'));
+  assert.deepEqual(await readLabRunMetrics(file), lab);
+  const text = formatMeasurements(await overheadBenchmark.measure([file], 'whole'));
   assert.match(text, /trixie, 3 nodes: overhead +\+3\.0 % {2}at most \+3 %\n/);
   assert.match(text, /a lone node: overhead +\+25\.0 % {2}at most \+3 %: MISSED/);
 });

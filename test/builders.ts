@@ -41,7 +41,7 @@ export function hostFacts(overrides: Partial<HostFacts> = {}): HostFacts {
     cpuModel: knownValue('AMD EPYC 7302P 16-Core Processor'),
     dpkgAudit: knownValue(''),
     aptHolds: knownValue([]),
-    pending: knownValue(emptySet),
+    pending: knownValue(emptyPackageSet),
     repositories: knownValue([
       { uri: 'http://deb.debian.org/debian', suite: 'trixie', component: 'main' },
       { uri: 'http://deb.debian.org/debian', suite: 'trixie-updates', component: 'main' },
@@ -55,7 +55,7 @@ export function hostFacts(overrides: Partial<HostFacts> = {}): HostFacts {
     ]),
     zfs: knownValue({ kind: 'absent' }),
     failedUnits: knownValue([]),
-    services: knownValue(Object.fromEntries(serviceNames.map((name) => [name, 'active']))),
+    services: knownValue(Object.fromEntries(pveServiceNames.map((name) => [name, 'active']))),
     links: knownValue(['eno1', 'vmbr0']),
     corosyncLinks: knownValue(['link 0 to node 1', 'link 0 to node 2', 'link 0 to node 3']),
     kernelErrors: knownValue([]),
@@ -67,7 +67,7 @@ export function hostFacts(overrides: Partial<HostFacts> = {}): HostFacts {
   };
 }
 
-export const serviceNames = [
+export const pveServiceNames = [
   'pve-cluster',
   'corosync',
   'pvedaemon',
@@ -79,11 +79,14 @@ export const serviceNames = [
   'pve-guests',
 ] as const;
 
-export const emptySet: PackageSet = { changes: [], removals: [], keptBack: [] };
+export const emptyPackageSet: PackageSet = { changes: [], removals: [], keptBack: [] };
 
 /** Builds a package set with an ordinary update for each name. */
 export function packageSet(...names: readonly string[]): PackageSet {
-  return { ...emptySet, changes: names.map((name) => ({ name, from: '1.0', to: '1.1', origin: 'Proxmox Debian Repository:stable' })) };
+  return {
+    ...emptyPackageSet,
+    changes: names.map((name) => ({ name, from: '1.0', to: '1.1', origin: 'Proxmox Debian Repository:stable' })),
+  };
 }
 
 /**
@@ -200,7 +203,7 @@ export function service(sid: string, nodeName: string, overrides: Partial<HaServ
  * Builds a cluster of three nodes with one small VM each, shared and local storage, and no HA, Ceph or running tasks. proxroll runs on the
  * first node. Quorum and storages are derived from `nodes` unless given. Guests and storages may be plain lists or query results.
  */
-export function snapshot(
+export function clusterState(
   overrides: Input<Omit<ClusterState, 'guests' | 'storages'>> & {
     readonly guests?: ClusterState['guests'] | readonly GuestFacts[];
     readonly storages?: ClusterState['storages'] | readonly StorageFacts[];
@@ -224,9 +227,9 @@ export function snapshot(
 }
 
 /** Builds the state of a standalone node with one guest on local storage. */
-export function loneSnapshot(overrides: Parameters<typeof snapshot>[0] = {}): ClusterState {
+export function standaloneNodeState(overrides: Parameters<typeof clusterState>[0] = {}): ClusterState {
   const nodes = overrides.nodes ?? [node('pve1', { nodeId: 0 })];
-  return snapshot({
+  return clusterState({
     nodes,
     membership: { kind: 'lone' },
     guests: [guest(101, { configFacts: { volumes: [volume('scsi0', 'local-lvm')] } })],

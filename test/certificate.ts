@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-export interface Certificate {
+export interface TlsKeyPair {
   readonly key: string;
   readonly cert: string;
 }
 
 /** @param names The subject alternative names. The first one is also the subject. */
-export function selfSigned(names: readonly [string, ...string[]] = ['localhost', '127.0.0.1']): Certificate {
+export function createSelfSignedCertificate(names: readonly [string, ...string[]] = ['localhost', '127.0.0.1']): TlsKeyPair {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-certificate-'));
   try {
     const alternatives = names.map((name) => `${/^[\d.]+$/.test(name) ? 'IP' : 'DNS'}:${name}`).join(',');

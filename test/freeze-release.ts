@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { listScenarioKeys } from './scenario-keys.ts';
-import { showConfig } from './shown-config.ts';
+import { runConfigShow } from './config-show.ts';
 import { storeApproval } from './stored-approval.ts';
 import { probeWebRoutes, webRequests } from './web-routes.ts';
 
@@ -21,10 +21,10 @@ const approvalScenarios = {
   'nodes-and-guests': 'test/scenarios/nodes-and-patched-guests-in-one-run/scenario.yaml',
 };
 
-await freeze('config.json', async () => toJson(await showConfig(readFileSync(join(folder, 'config.yaml'), 'utf8'))));
-await freeze('offered.json', () => runScript('test/offered.ts'));
+await freeze('config.json', async () => toJson(await runConfigShow(readFileSync(join(folder, 'config.yaml'), 'utf8'))));
+await freeze('offered.json', () => runScript('test/public-interface.ts'));
 await freeze('state-folder.json', () => runScript('test/paused-service.ts'));
-await freeze('household-state.json', () => runScript('test/household.ts'));
+await freeze('household-state.json', () => runScript('test/all-stages-service.ts'));
 await freeze('scenario-keys.json', () => toJson(listScenarioKeys()));
 await freeze('web-routes.json', async () => toJson(await probeWebRoutes(webRequests)));
 for (const [name, path] of Object.entries(approvalScenarios)) {

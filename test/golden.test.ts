@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { commandFor, intentOf, runGolden, scenarioNames, updateGolden } from './golden-log.ts';
-import { unifiedDiff } from './unified-diff.ts';
+import { formatGoldenCommand, readScenarioIntent, checkGoldenLog, listScenarioNames, updateGoldenLog } from './golden-log.ts';
+import { formatUnifiedDiff } from './unified-diff.ts';
 
-for (const name of scenarioNames())
-  test(intentOf(name), async () => {
-    const { problems } = await runGolden(name);
-    assert.deepEqual(problems, [], `${name}:\n${problems.join('\n')}\nagain: ${commandFor(name)}`);
+for (const name of listScenarioNames())
+  test(readScenarioIntent(name), async () => {
+    const { problems } = await checkGoldenLog(name);
+    assert.deepEqual(problems, [], `${name}:\n${problems.join('\n')}\nagain: ${formatGoldenCommand(name)}`);
   });
 
 async function withScenario(files: Readonly<Record<string, string>>, act: (folder: string) => Promise<void>): Promise<void> {
@@ -46,7 +46,7 @@ const mistakes: readonly (readonly [obligation: string, files: Readonly<Record<s
 for (const [obligation, files, says] of mistakes)
   test(obligation, () =>
     withScenario(files, async (folder) => {
-      const { problems } = await runGolden('a', folder);
+      const { problems } = await checkGoldenLog('a', folder);
       assert.match(problems.join('\n'), says);
     }),
   );
@@ -55,34 +55,34 @@ test('an update must write the log that was asked for and no other', () =>
   withScenario({ 'scenario.yaml': blocked }, async (folder) => {
     mkdirSync(join(folder, 'b'));
     writeFileSync(join(folder, 'b', 'scenario.yaml'), blocked);
-    assert.equal(await updateGolden('a', folder), 'written');
-    assert.equal(await updateGolden('a', folder), 'unchanged');
-    assert.deepEqual((await runGolden('a', folder)).problems, []);
-    assert.match((await runGolden('b', folder)).problems.join('\n'), /expected\.log is missing/);
+    assert.equal(await updateGoldenLog('a', folder), 'written');
+    assert.equal(await updateGoldenLog('a', folder), 'unchanged');
+    assert.deepEqual((await checkGoldenLog('a', folder)).problems, []);
+    assert.match((await checkGoldenLog('b', folder)).problems.join('\n'), /expected\.log is missing/);
   }));
 
 test('an update must refuse the log of a run that did not end as expected', () =>
   withScenario({ 'scenario.yaml': blocked.replace('blocked', 'finished'), 'expected.log': 'x\n' }, async (folder) => {
-    await assert.rejects(updateGolden('a', folder), /a: not written, because\n.*expected finished/);
+    await assert.rejects(updateGoldenLog('a', folder), /a: not written, because\n.*expected finished/);
     assert.equal(readFileSync(join(folder, 'a', 'expected.log'), 'utf8'), 'x\n');
   }));
 
 test('a scenario with a space in its name must be named so that a shell takes it for one', () => {
-  assert.equal(commandFor('a node'), "npm run golden -- 'a node'");
-  assert.equal(commandFor('a-node'), 'npm run golden -- a-node');
+  assert.equal(formatGoldenCommand('a node'), "npm run golden -- 'a node'");
+  assert.equal(formatGoldenCommand('a-node'), 'npm run golden -- a-node');
 });
 
 test('a scenario must print the same log every time', async () => {
-  const name = scenarioNames().find((candidate) => candidate.includes('killed')) ?? '';
-  assert.equal((await runGolden(name)).log, (await runGolden(name)).log);
+  const name = listScenarioNames().find((candidate) => candidate.includes('killed')) ?? '';
+  assert.equal((await checkGoldenLog(name)).log, (await checkGoldenLog(name)).log);
 });
 
 test('a difference must be shown with three lines around it', () => {
   const before = [...'abcdefghij'].join('\n');
-  assert.equal(unifiedDiff(before, before.replace('f', 'F')), '@@ -3,7 +3,7 @@\n c\n d\n e\n-f\n+F\n g\n h\n i');
-  assert.equal(unifiedDiff(before, before), '');
+  assert.equal(formatUnifiedDiff(before, before.replace('f', 'F')), '@@ -3,7 +3,7 @@\n c\n d\n e\n-f\n+F\n g\n h\n i');
+  assert.equal(formatUnifiedDiff(before, before), '');
   assert.equal(
-    unifiedDiff('1 a\n1 b\n1 c', '1 a\n2 c', (line) => line.slice(2)),
+    formatUnifiedDiff('1 a\n1 b\n1 c', '1 a\n2 c', (line) => line.slice(2)),
     '@@ -1,3 +1,2 @@\n 1 a\n-1 b\n 2 c',
   );
 });

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 
-export interface Ended {
+export interface GuestExecResult {
   readonly exitCode: number;
   readonly stdout: string | Buffer;
   readonly stderr: string | Buffer;
@@ -14,9 +14,9 @@ export interface Ended {
   readonly isCut?: boolean;
 }
 
-export interface Agent {
+export interface FakeGuestAgent {
   /** Runs a program in the guest. */
-  run(argv: readonly string[], stdin: string | undefined): Promise<Ended>;
+  run(argv: readonly string[], stdin: string | undefined): Promise<GuestExecResult>;
   /** Returns whether the agent currently responds. */
   readonly answers: () => boolean;
   /** Returns output that the previous client left unread. The next client receives it first. */
@@ -27,7 +27,7 @@ export interface Agent {
   readonly refuses?: (command: string) => 'frozen' | 'forbidden' | undefined;
 }
 
-interface Question {
+interface AgentRequest {
   readonly execute: string;
   readonly arguments?: {
     readonly id?: number;
@@ -38,10 +38,10 @@ interface Question {
   };
 }
 
-export async function serveAgent(path: string, agent: Agent): Promise<Server> {
-  const programs = new Map<number, Ended | 'runs'>();
+export async function startGuestAgentServer(path: string, agent: FakeGuestAgent): Promise<Server> {
+  const programs = new Map<number, GuestExecResult | 'runs'>();
   let lastPid = 1000;
-  const answer = ({ execute, arguments: given = {} }: Question): object => {
+  const answer = ({ execute, arguments: given = {} }: AgentRequest): object => {
     const refusal = agent.refuses?.(execute);
     if (refusal !== undefined && execute.startsWith('guest-exec'))
       return { error: { class: 'CommandNotFound', desc: `Command ${execute} has been disabled` } };
@@ -83,7 +83,7 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
     previousClient = previousClient.then(() => {
       const left = agent.left?.() ?? '';
       if (left !== '') socket.write(`${left}\n`);
-      talk(socket, (line) => (agent.answers() ? answer(JSON.parse(line) as Question) : undefined));
+      answerRequests(socket, (line) => (agent.answers() ? answer(JSON.parse(line) as AgentRequest) : undefined));
       return closed;
     });
   });
@@ -92,7 +92,7 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
   return server;
 }
 
-function talk(socket: Socket, answer: (line: string) => object | undefined): void {
+function answerRequests(socket: Socket, answer: (line: string) => object | undefined): void {
   // The client may disconnect before the response. readline then emits the socket's error a second time.
   const lines = createInterface({ input: socket }).on('error', () => undefined);
   lines.on('line', (line) => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { guestTable, standingTable } from './guest-table.ts';
+import { renderGuestOutcomeTable, readCommittedGuestTable } from './guest-table.ts';
 import { labGuestKinds } from '../lab/guests/kinds.ts';
 import { guestOutcomes } from '../lab/guests/outcomes.ts';
 
 test('guest-table.md must be what happens in the simulator (run: node --import tsx test/guest-table.ts)', async () => {
-  assert.equal(standingTable(), await guestTable());
+  assert.equal(readCommittedGuestTable(), await renderGuestOutcomeTable());
 });
 
 test('what the lab saw must be on record for each of its guests on both releases', async () => {

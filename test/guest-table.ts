@@ -13,23 +13,23 @@ import { runProxrollAgent } from './sim/scenario-agent.ts';
 const page = new URL('guest-table.md', import.meta.url);
 const minute = 60_000;
 
-interface Kind {
+interface GuestCase {
   readonly title: string;
   readonly guest: Partial<GuestSpec>;
   readonly world?: Partial<WorldSpec>;
 }
 
-const everywhere = ['pve1', 'pve2', 'pve3'];
+const allNodes = ['pve1', 'pve2', 'pve3'];
 const gpu = (nodes: readonly string[], live = false): Partial<WorldSpec> => ({ mappings: { gpu: { kind: 'pci', nodes, live } } });
 /** Puts a file at this path on the given nodes. Depending on the path, it stands in for a script, a device or a folder's contents. */
-const having = (path: string, nodes: readonly string[] = ['pve2']): Partial<WorldSpec> => ({
+const withFile = (path: string, nodes: readonly string[] = ['pve2']): Partial<WorldSpec> => ({
   nodes: Object.fromEntries(nodes.map((name) => [name, { files: { [path]: '#!/bin/sh\n' } }])),
 });
 const config = (key: string, value: string): Partial<GuestSpec> => ({ config: { [key]: value } });
 const local = (gib: number): Partial<GuestSpec> => ({ storage: 'local', diskBytes: gib * GiB });
 const ct = (more: Partial<GuestSpec>): Partial<GuestSpec> => ({ kind: 'lxc', memoryBytes: GiB, ...more });
 
-const kinds: readonly Kind[] = [
+const guestCases: readonly GuestCase[] = [
   { title: 'VM, disks on shared storage', guest: {} },
   { title: 'VM, local disk of 20 GiB', guest: local(20) },
   { title: 'VM, local disk of 300 GiB', guest: local(300) },
@@ -45,24 +45,24 @@ const kinds: readonly Kind[] = [
   { title: 'VM, drive of its node', guest: config('ide2', 'cdrom,media=cdrom') },
   { title: 'VM, disk by path', guest: config('scsi1', '/dev/disk/by-id/x') },
   { title: 'VM, PCI device', guest: config('hostpci0', '0000:01:00.0') },
-  { title: 'VM, mapped PCI device', guest: config('hostpci0', 'mapping=gpu'), world: gpu(everywhere) },
-  { title: 'VM, mapped PCI device that may move live', guest: config('hostpci0', 'mapping=gpu'), world: gpu(everywhere, true) },
+  { title: 'VM, mapped PCI device', guest: config('hostpci0', 'mapping=gpu'), world: gpu(allNodes) },
+  { title: 'VM, mapped PCI device that may move live', guest: config('hostpci0', 'mapping=gpu'), world: gpu(allNodes, true) },
   { title: 'VM, PCI device mapped on its node only', guest: config('hostpci0', 'mapping=gpu'), world: gpu(['pve2']) },
   { title: 'VM, USB device', guest: config('usb0', 'host=1234:5678') },
   {
     title: 'VM, mapped USB device',
     guest: config('usb0', 'mapping=key'),
-    world: { mappings: { key: { kind: 'usb', nodes: everywhere } } },
+    world: { mappings: { key: { kind: 'usb', nodes: allNodes } } },
   },
   {
     title: 'VM, folder of its node (virtiofs)',
     guest: config('virtiofs0', 'share'),
-    world: { mappings: { share: { kind: 'dir', nodes: everywhere } } },
+    world: { mappings: { share: { kind: 'dir', nodes: allNodes } } },
   },
   { title: 'VM, serial port of its node', guest: config('serial0', '/dev/ttyS0') },
   { title: 'VM, encrypted memory (SEV)', guest: config('amd-sev', 'type=std') },
   { title: 'VM, clipboard over VNC', guest: config('vga', 'std,clipboard=vnc') },
-  { title: 'VM, processor type host, other processors elsewhere', guest: config('cpu', 'host'), world: { nodes: otherProcessors() } },
+  { title: 'VM, processor type host, other processors elsewhere', guest: config('cpu', 'host'), world: { nodes: buildMixedCpuNodes() } },
   { title: 'VM, machine version newer than QEMU elsewhere', guest: config('machine', 'pc-q35-99.0') },
   { title: 'VM, SDN network of its node only', guest: config('net0', 'virtio,bridge=lab'), world: { networks: { lab: ['pve2'] } } },
   {
@@ -73,7 +73,7 @@ const kinds: readonly Kind[] = [
   {
     title: 'VM, hookscript on its node only',
     guest: config('hookscript', 'local:snippets/a.sh'),
-    world: having('/var/lib/vz/snippets/a.sh'),
+    world: withFile('/var/lib/vz/snippets/a.sh'),
   },
   { title: 'VM, more processors than other nodes have', guest: { cores: 32 }, world: { nodes: { pve2: { cpus: 32 } } } },
   { title: 'VM, linked clone on local storage', guest: config('scsi0', 'local:100/base-100-disk-0.raw/102/vm-102-disk-0.raw,size=8G') },
@@ -92,19 +92,19 @@ const kinds: readonly Kind[] = [
   {
     title: 'Container, bind mount declared shared',
     guest: ct(config('mp0', '/srv/data,mp=/data,shared=1')),
-    world: having('/srv/data/x', everywhere),
+    world: withFile('/srv/data/x', allNodes),
   },
   { title: 'Container, device that every node has', guest: ct(config('dev0', '/dev/net/tun')) },
-  { title: 'Container, device of its node only', guest: ct(config('dev0', '/dev/ttyUSB0')), world: having('/dev/ttyUSB0') },
+  { title: 'Container, device of its node only', guest: ct(config('dev0', '/dev/ttyUSB0')), world: withFile('/dev/ttyUSB0') },
   {
     title: 'Container, device of its node only, mounted as optional',
     guest: ct(config('lxc.mount.entry', '/dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file')),
-    world: having('/dev/ttyUSB0'),
+    world: withFile('/dev/ttyUSB0'),
   },
   {
     title: 'Container, folder as a raw mount entry',
     guest: ct(config('lxc.mount.entry', '/srv/data data none bind')),
-    world: having('/srv/data/x'),
+    world: withFile('/srv/data/x'),
   },
   { title: 'Container, does not stop', guest: ct({ shutdownMs: 'never' }) },
 ];
@@ -155,7 +155,7 @@ const ruleCases: readonly RuleCase[] = [
 ];
 
 /** Runs every case in the simulator and returns the Markdown page. */
-export async function guestTable(): Promise<string> {
+export async function renderGuestOutcomeTable(): Promise<string> {
   const notes: string[] = [];
   const rowsFor = async (title: string, releases: readonly (8 | 9)[], outcome: (major: 8 | 9, policy: GuestPolicy) => Promise<string>) => {
     const rows = new Map<string, (8 | 9)[]>();
@@ -168,35 +168,35 @@ export async function guestTable(): Promise<string> {
     return [...rows].map(([row, on]) => `| ${title}${on.length === releases.length ? '' : `, Proxmox VE ${on.join()}`} | ${row} |`);
   };
   const alone: string[] = [];
-  for (const { title, guest, world } of kinds)
+  for (const { title, guest, world } of guestCases)
     alone.push(
       ...(await rowsFor(title, [9, 8], (major, policy) =>
-        happened(worldFor(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
+        simulateOutcome(buildWorld(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
       )),
     );
   const managed: string[] = [];
   for (const { title, rules, guest, guests, only } of ruleCases)
     managed.push(
       ...(await rowsFor(title, only === undefined ? [9, 8] : [only], (major, policy) => {
-        const world = worldFor(major, { ha: { state: 'started' }, ...guest }, {}, guests);
-        return happened({ ...world, ha: { rules } }, { guests: { default: policy } }, notes);
+        const world = buildWorld(major, { ha: { state: 'started' }, ...guest }, {}, guests);
+        return simulateOutcome({ ...world, ha: { rules } }, { guests: { default: policy } }, notes);
       })),
     );
   const columns = guestPolicies.map((policy) => `\`${policy}\``);
-  return `${head}
-${table(['guest', ...columns], alone)}
+  return `${pageHeader}
+${formatTable(['guest', ...columns], alone)}
 ## Guests of the HA manager
 
 Rules for several guests are of Proxmox VE 9 only.
 
-${table(['rule or guest', ...columns], managed)}
+${formatTable(['rule or guest', ...columns], managed)}
 ## Reasons
 
 ${notes.map((note, at) => `${at + 1}. ${note}`).join('\n')}
 `;
 }
 
-const head = `# What happens to which guest
+const pageHeader = `# What happens to which guest
 
 Each line is a guest on a node that must reboot, each column its policy. Made by \`test/guest-table.ts\`: every cell is a run in the simulator.
 What the lab saw of guests is in \`lab/guests/outcomes.json\`.
@@ -213,12 +213,12 @@ What the lab saw of guests is in \`lab/guests/outcomes.json\`.
 | **blocks** | nothing was started, or the run paused before its node was rebooted; the number is the reason below |
 `;
 
-function table(columns: readonly string[], rows: readonly string[]): string {
+function formatTable(columns: readonly string[], rows: readonly string[]): string {
   return [`| ${columns.join(' | ')} |`, `|${' --- |'.repeat(columns.length)}`, ...rows, ''].join('\n');
 }
 
 /** Builds a three-node world in which only pve2 has updates. The guest under test is 102 on pve2. */
-function worldFor(major: 8 | 9, guest: Partial<GuestSpec>, more: Partial<WorldSpec>, others: WorldSpec['guests'] = {}): WorldSpec {
+function buildWorld(major: 8 | 9, guest: Partial<GuestSpec>, more: Partial<WorldSpec>, others: WorldSpec['guests'] = {}): WorldSpec {
   const base = presetWorlds[major === 8 ? 'three-nodes-pve8' : 'three-nodes'] ?? { nodes: {} };
   const nodes = Object.fromEntries(
     Object.entries(base.nodes).map(([name, node]) => {
@@ -230,7 +230,7 @@ function worldFor(major: 8 | 9, guest: Partial<GuestSpec>, more: Partial<WorldSp
   return { ...base, ...more, nodes, guests: { 102: { name: 'db', on: 'pve2', memoryBytes: 8 * GiB, ...guest }, ...others } };
 }
 
-function otherProcessors(): WorldSpec['nodes'] {
+function buildMixedCpuNodes(): WorldSpec['nodes'] {
   return {
     pve1: { cpuModel: 'AMD EPYC 7302P 16-Core Processor' },
     pve2: { cpuModel: 'AMD EPYC 9354 32-Core Processor' },
@@ -238,7 +238,7 @@ function otherProcessors(): WorldSpec['nodes'] {
   };
 }
 
-async function happened(world: WorldSpec, given: Readonly<Record<string, unknown>>, notes: string[]): Promise<string> {
+async function simulateOutcome(world: WorldSpec, given: Readonly<Record<string, unknown>>, notes: string[]): Promise<string> {
   const expect = { run: 'finished' } as const;
   const rehearsal = await runScenario(
     { file: 'test/guest-table.md', intent: 'it must', world, ownNode: 'pve1', only: [], seed: 0, config: given, do: [], expect },
@@ -246,13 +246,13 @@ async function happened(world: WorldSpec, given: Readonly<Record<string, unknown
   );
   const broken = rehearsal.problems.filter((problem) => !problem.startsWith('run: the outcome is'));
   if (broken.length > 0) throw new Error(`${JSON.stringify(given)}: ${broken.join('; ')}`);
-  if (rehearsal.ending.kind === 'finished') return wordFor(rehearsal);
-  const why = reasonIn(rehearsal);
+  if (rehearsal.ending.kind === 'finished') return describeOutcome(rehearsal);
+  const why = findBlockingReason(rehearsal);
   if (!notes.includes(why)) notes.push(why);
   return `**blocks** ${notes.indexOf(why) + 1}`;
 }
 
-function wordFor({ log, world }: ScenarioResult): string {
+function describeOutcome({ log, world }: ScenarioResult): string {
   const guest = world.guests.find(102);
   const lines = log.filter((line) => / (vm|ct) 102\b/.test(line));
   const has = (text: RegExp): boolean => lines.some((line) => text.test(line));
@@ -273,7 +273,7 @@ function wordFor({ log, world }: ScenarioResult): string {
 }
 
 /** Returns the first reason that blocked or paused the run, as an operator would read it. */
-function reasonIn({ log }: ScenarioResult): string {
+function findBlockingReason({ log }: ScenarioResult): string {
   const line = log.find((one) => /(blocker|unknown): /.test(one)) ?? log.find((one) => /run paused/.test(one)) ?? log.at(-1) ?? '';
   const [, seen] = /; seen: (.*?); next: /.exec(line) ?? [];
   const [, what] = /(?:blocker|unknown): (.*?) \[/.exec(line) ?? [];
@@ -283,8 +283,8 @@ function reasonIn({ log }: ScenarioResult): string {
 }
 
 /** Reads the page that is committed to the repository. */
-export function standingTable(): string {
+export function readCommittedGuestTable(): string {
   return readFileSync(page, 'utf8');
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) writeFileSync(page, await guestTable());
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) writeFileSync(page, await renderGuestOutcomeTable());

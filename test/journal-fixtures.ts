@@ -21,7 +21,7 @@ export const journalsFolder = join(root, 'test', 'journals');
  * Each release records journals of these golden scenarios. They cover finished runs, pauses, kills, power cuts, reboots of the local node
  * and machines of every stage.
  */
-export const situations: readonly string[] = [
+export const journalScenarioNames: readonly string[] = [
   'backup-server-loses-power-in-its-upgrade',
   'backup-server-nas-and-host-are-patched',
   'certificates-are-renewed',
@@ -80,7 +80,7 @@ export const situations: readonly string[] = [
   'two-nodes-with-qdevice',
 ];
 
-export interface Fixture {
+export interface JournalFixture {
   /** For example, `0.1.0/killed-during-a-migration`. */
   readonly title: string;
   readonly scenario: Scenario;
@@ -92,7 +92,7 @@ export interface Fixture {
 }
 
 /** @throws JournalDamagedError if the current code can no longer replay one of the journals. */
-export function readFixtures(): readonly Fixture[] {
+export function readJournalFixtures(): readonly JournalFixture[] {
   return readdirSync(journalsFolder)
     .sort()
     .flatMap((release) =>
@@ -103,7 +103,7 @@ export function readFixtures(): readonly Fixture[] {
     );
 }
 
-function readFixture(release: string, name: string): Fixture {
+function readFixture(release: string, name: string): JournalFixture {
   const path = join(journalsFolder, release, name);
   const text = readFileSync(`${path}.jsonl`, 'utf8');
   const { run } = (JSON.parse(text.slice(0, text.indexOf('\n'))) as { event: { run: string } }).event;
@@ -112,7 +112,7 @@ function readFixture(release: string, name: string): Fixture {
   return { title: `${release}/${name}`, scenario, yaml, text, run, state: parseJournal(run, text).state };
 }
 
-export interface Played {
+export interface PlayedScenario {
   readonly rehearsal: ScenarioResult;
   /** The journal that the run's last process found on disk. If no process found an unfinished run, this is the final journal. */
   readonly found: { readonly run: string; readonly text: string } | undefined;
@@ -124,13 +124,13 @@ export interface Played {
  * Runs a scenario and collects its journals.
  * @param swap Replaces the journal just before process number `life` starts (counted from 1).
  */
-export async function play(
+export async function playScenario(
   scenario: Scenario,
   swap?: { readonly life: number; readonly run: string; readonly text: string },
-): Promise<Played> {
+): Promise<PlayedScenario> {
   let faultContext: FaultContext | undefined;
   let lives = 0;
-  let found: Played['found'];
+  let found: PlayedScenario['found'];
   const files = () => faultContext?.agent.disk.files ?? new Map<string, string>();
   const rehearsal = await runScenario(
     scenario,
@@ -140,10 +140,10 @@ export async function play(
         if (!files().has(getJournalPath(swap.run))) throw new Error(`there is no run ${swap.run} to put the old journal in the place of`);
         files().set(getJournalPath(swap.run), swap.text);
       }
-      found = unfinishedIn(files()) ?? found;
+      found = findUnfinishedJournal(files()) ?? found;
       if (swap === undefined) return runProxrollAgent(ports, life);
       const config = lives < swap.life ? withSplitTurns(life.config, parseJournal(swap.run, swap.text).state) : life.config;
-      return runProxrollAgent(named(ports, swap.run), { ...life, config });
+      return runProxrollAgent(withRunId(ports, swap.run), { ...life, config });
     },
     {
       hooks: [
@@ -154,14 +154,14 @@ export async function play(
       ],
     },
   );
-  const journals = journalsIn(files());
+  const journals = findJournals(files());
   const [run, text] = [...journals][0] ?? [];
   if (found === undefined && run !== undefined && text !== undefined) found = { run, text };
   return { rehearsal, found, lives, journals };
 }
 
 /** Starts proxroll with this journal on disk, on a cluster without pending updates. */
-export async function startOn(
+export async function startWithJournal(
   run: string,
   text: string,
 ): Promise<{ readonly rehearsal: ScenarioResult; readonly files: ReadonlyMap<string, string> }> {
@@ -198,12 +198,12 @@ function withSplitTurns(config: Scenario['config'], { plan }: RunState): Scenari
 }
 
 /** The names of units on the nodes contain the run ID, so the new run must get the same ID as the old one. */
-function named(ports: Ports, run: string): Ports {
+function withRunId(ports: Ports, run: string): Ports {
   const { random } = ports;
   return { ...ports, random: { ...random, hex: () => run.slice(run.lastIndexOf('-') + 1) } };
 }
 
-function journalsIn(files: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function findJournals(files: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   return new Map(
     [...files].flatMap(([path, text]): [string, string][] => {
       const [, run] = /^runs\/([^/]+)\/journal\.jsonl$/.exec(path) ?? [];
@@ -212,7 +212,7 @@ function journalsIn(files: ReadonlyMap<string, string>): ReadonlyMap<string, str
   );
 }
 
-function unfinishedIn(files: ReadonlyMap<string, string>): Played['found'] {
-  for (const [run, text] of journalsIn(files)) if (text.includes('\n') && !isRunOver(parseJournal(run, text).state)) return { run, text };
+function findUnfinishedJournal(files: ReadonlyMap<string, string>): PlayedScenario['found'] {
+  for (const [run, text] of findJournals(files)) if (text.includes('\n') && !isRunOver(parseJournal(run, text).state)) return { run, text };
   return undefined;
 }

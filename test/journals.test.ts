@@ -5,9 +5,9 @@ import { Exit } from '../src/cli/exit-codes.ts';
 import { formatRevertCommand } from '../src/model/run/temporary-change.ts';
 import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
 import { isRunOver } from '../src/engine/journal/run-state.ts';
-import { play, readFixtures, startOn } from './journal-fixtures.ts';
+import { playScenario, readJournalFixtures, startWithJournal } from './journal-fixtures.ts';
 
-const fixtures = readFixtures();
+const fixtures = readJournalFixtures();
 const unfinished = fixtures.filter(({ state }) => !isRunOver(state));
 
 test('there must be journals of runs that ended, that paused, and that were cut off in every step that lasts', () => {
@@ -24,13 +24,13 @@ test('there must be journals of runs that ended, that paused, and that were cut 
 });
 
 /** Caches how many processes the current code needs for each scenario. */
-const livesIn = new Map<string, number>();
+const processCountByScenario = new Map<string, number>();
 
 for (const { title, scenario, yaml, text, run } of unfinished)
   test(`${title}: this journal must be taken up again, and its run end as its scenario expects`, async () => {
-    const lives = livesIn.get(yaml) ?? (await play(scenario)).lives;
-    livesIn.set(yaml, lives);
-    const { rehearsal, journals } = await play(scenario, { life: lives, run, text });
+    const lives = processCountByScenario.get(yaml) ?? (await playScenario(scenario)).lives;
+    processCountByScenario.set(yaml, lives);
+    const { rehearsal, journals } = await playScenario(scenario, { life: lives, run, text });
     // The current code logged its own events before the old journal replaced them.
     assert.deepEqual(
       rehearsal.problems.filter((text) => !/was logged, but is missing from the journal on disk$/.test(text)),
@@ -44,7 +44,7 @@ for (const { title, scenario, yaml, text, run } of unfinished)
 
 for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(state)))
   test(`${title}: a run that is over must be left as it is, and the next one begin`, async () => {
-    const { rehearsal, files } = await startOn(run, text);
+    const { rehearsal, files } = await startWithJournal(run, text);
     assert.deepEqual([rehearsal.ending.kind, rehearsal.problems], ['finished', []]);
     assert.equal(files.get(getJournalPath(run)), text);
   });
@@ -69,18 +69,18 @@ for (const [what, damage, says] of damages)
   test(`a journal ${what} must be refused before anything is touched, with the way out`, async () => {
     assert.ok(example !== undefined);
     const text = `${damage(example.text.trimEnd().split('\n')).join('\n')}\n`;
-    const { rehearsal, files } = await startOn(example.run, text);
+    const { rehearsal, files } = await startWithJournal(example.run, text);
     assert.equal(rehearsal.ending.kind, 'failed');
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
-    const explanation = explainError(damaged(example.run, text));
+    const explanation = explainError(catchParseError(example.run, text));
     for (const loan of example.state.loans)
       if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(loan)));
     assert.match(explanation.next, new RegExp(`runs/${example.run}`));
     assert.equal(explanation.exit, Exit.blocked);
   });
 
-const strangers: readonly [what: string, change: (event: Record<string, unknown>) => object, says: RegExp][] = [
+const unknownEntries: readonly [what: string, change: (event: Record<string, unknown>) => object, says: RegExp][] = [
   ['an event', () => ({ type: 'cluster.upgraded', node: 'pve2' }), /unknown event cluster\.upgraded/],
   [
     'a step',
@@ -88,25 +88,25 @@ const strangers: readonly [what: string, change: (event: Record<string, unknown>
     /plans pve\/pve2\/transmute, and this proxroll knows no step transmute; resume it with release 0\.1\.0/,
   ],
 ];
-for (const [what, change, says] of strangers)
+for (const [what, change, says] of unknownEntries)
   test(`a sound journal with ${what} that only a later release knows must be refused before anything is touched`, async () => {
     const planned = example?.text.split('\n').findIndex((line) => line.includes('"steps.planned"')) ?? -1;
     assert.ok(example !== undefined && planned > 0);
-    const { rehearsal } = await startOn(example.run, rewritten(example.text, planned, change));
+    const { rehearsal } = await startWithJournal(example.run, rewriteEvent(example.text, planned, change));
     assert.equal(rehearsal.ending.kind, 'failed');
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
     assert.equal(rehearsal.calls, 0);
   });
 
 /** Returns the journal up to this line, with that line's event changed and the hash chain still valid. */
-function rewritten(text: string, at: number, change: (event: Record<string, unknown>) => object): string {
+function rewriteEvent(text: string, at: number, change: (event: Record<string, unknown>) => object): string {
   const lines = text.split('\n').slice(0, at + 1);
   const line = JSON.parse(lines[at] ?? '') as { event: Record<string, unknown> };
   lines[at] = JSON.stringify({ ...line, event: change(line.event) });
   return `${lines.join('\n')}\n`;
 }
 
-function damaged(run: string, text: string): unknown {
+function catchParseError(run: string, text: string): unknown {
   try {
     parseJournal(run, text);
     return undefined;

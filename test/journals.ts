@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseScenario } from '../sim/scenario/scenario.ts';
 import { scenariosFolder } from './golden-log.ts';
-import { journalsFolder, play, situations } from './journal-fixtures.ts';
+import { journalsFolder, playScenario, journalScenarioNames } from './journal-fixtures.ts';
 
 const args = process.argv.slice(2);
 if (args.some((word) => word !== '--update')) {
@@ -19,11 +19,11 @@ async function writeAll(updating: boolean): Promise<void> {
   const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string };
   const folder = join(journalsFolder, version);
   mkdirSync(folder, { recursive: true });
-  for (const name of situations) {
+  for (const name of journalScenarioNames) {
     const path = join(folder, name);
     if (existsSync(`${path}.jsonl`) && !updating) continue;
     const yaml = readFileSync(join(scenariosFolder, name, 'scenario.yaml'), 'utf8');
-    const { found, rehearsal, lives } = await play(parseScenario(yaml, `${name}.yaml`));
+    const { found, rehearsal, lives } = await playScenario(parseScenario(yaml, `${name}.yaml`));
     if (found === undefined || rehearsal.problems.length > 0) {
       process.stdout.write(`not written  ${name}: ${rehearsal.problems.join('; ') || 'no run began'}\n`);
       process.exitCode = 1;

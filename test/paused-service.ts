@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { presetWorlds } from '../sim/world/presets.ts';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 
-export async function pausedService(): Promise<SimulatedProgram> {
+export async function createServiceWithPausedRun(): Promise<SimulatedProgram> {
   const service = await SimulatedProgram.make({
     world: presetWorlds['five-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
@@ -21,9 +21,9 @@ export async function pausedService(): Promise<SimulatedProgram> {
 }
 
 /** Reports are omitted, because they can be regenerated at any time. */
-function folderOf({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
+function readStateFolder({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
   return Object.fromEntries([...disk.files].filter(([path]) => !/\/report\.\w+$/.test(path)).sort());
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
-  process.stdout.write(`${JSON.stringify(folderOf(await pausedService()), null, 1)}\n`);
+  process.stdout.write(`${JSON.stringify(readStateFolder(await createServiceWithPausedRun()), null, 1)}\n`);

@@ -4,23 +4,23 @@ import type { MachinePlan, Plan, NodePlan } from '../src/model/plan/plan.ts';
 import type { MachineStep, Step } from '../src/model/plan/step.ts';
 
 /** Builds a step with only the fields that the plan digest reads. */
-export function nodeStep(kind: string, more: object = {}): Step {
+export function buildNodeStep(kind: string, more: object = {}): Step {
   return { kind, ...more } as Step;
 }
 
-export function machineStep(kind: string): MachineStep {
+export function buildMachineStep(kind: string): MachineStep {
   return { kind } as MachineStep;
 }
 
-export function packagesOf(changes: Partial<PackageSet> = {}): PackageSet {
+export function buildPackageSet(changes: Partial<PackageSet> = {}): PackageSet {
   return { changes: [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian' }], removals: [], keptBack: [], ...changes };
 }
 
-export function nodeTrack(changes: Partial<NodePlan> = {}): NodePlan {
+export function buildTestNodePlan(changes: Partial<NodePlan> = {}): NodePlan {
   return {
     node: 'pve2',
-    steps: [nodeStep('upgrade')],
-    set: packagesOf(),
+    steps: [buildNodeStep('upgrade')],
+    set: buildPackageSet(),
     rebootReasons: [],
     drained: false,
     guests: [],
@@ -28,10 +28,10 @@ export function nodeTrack(changes: Partial<NodePlan> = {}): NodePlan {
   };
 }
 
-export function machineTrack(changes: Partial<MachinePlan> = {}): MachinePlan {
-  return { stage: 'guests', node: 'ct 201 (dns)', steps: [machineStep('guests:upgrade')], gets: ['1 package'], ...changes };
+export function buildTestMachinePlan(changes: Partial<MachinePlan> = {}): MachinePlan {
+  return { stage: 'guests', node: 'ct 201 (dns)', steps: [buildMachineStep('guests:upgrade')], gets: ['1 package'], ...changes };
 }
 
-export function planOf(changes: Partial<Plan> = {}): Plan {
-  return { takenAtMs: 0, tracks: [nodeTrack()], left: [], ...changes };
+export function buildTestPlan(changes: Partial<Plan> = {}): Plan {
+  return { takenAtMs: 0, tracks: [buildTestNodePlan()], left: [], ...changes };
 }

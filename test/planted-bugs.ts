@@ -26,7 +26,7 @@ export interface PlantedBug {
   readonly hours?: number;
 }
 
-const aWebServer = `world: three-nodes
+const webServerScenario = `world: three-nodes
 due: []
 guests:
   201: { kind: lxc, name: ca, on: pve2, inside: { authority: {} } }
@@ -35,7 +35,7 @@ config:
   certificates:
     web: { names: [web.home.arpa], ca: 201, files: { on: 203, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] } }`;
 
-const three = 'world: three-nodes\ndue: [pve2]\n';
+const threeNodeScenario = 'world: three-nodes\ndue: [pve2]\n';
 
 /** This drain step treats a node as empty although it still has guests. */
 const blindDrain = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
@@ -43,20 +43,20 @@ const blindDrain = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
 });
 
 /** Schedules a reboot without any safety check. */
-export function orderReboot(node: string, context: RunContext): Promise<void> {
+export function scheduleUncheckedReboot(node: string, context: RunContext): Promise<void> {
   return scheduleReboot(getHostShell(context, node), context.state().run);
 }
 
 /** This reboot step skips all safety checks. */
 const blindReboot = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
-  reboot: { ...real.reboot, run: ({ node }, _remembered, context) => orderReboot(node, context) },
+  reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
 });
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
     invariant: 24,
     bug: 'a running VM counts as one whose guest agent answers',
-    scenario: `${three}guests: { 102: { storage: local, config: { agent: '1' }, inside: { answers-after: 3h } } }
+    scenario: `${threeNodeScenario}guests: { 102: { storage: local, config: { agent: '1' }, inside: { answers-after: 3h } } }
 config: { guests: { default: shutdown } }`,
     ports: (real) => ({
       ...real,
@@ -69,15 +69,15 @@ config: { guests: { default: shutdown } }`,
   {
     invariant: 23,
     bug: 'the guest behind the address of a storage server is not looked for',
-    scenario: `${three}storages: { tank: { type: nfs, served-by: 110 } }
+    scenario: `${threeNodeScenario}storages: { tank: { type: nfs, served-by: 110 } }
 guests: { 110: { name: truenas, on: pve2, storage: local }, 101: { storage: tank } }
 config: { guests: { by_vmid: { 110: shutdown } } }`,
-    ports: (real) => withAnswers(real, ({ argv }, { stdout }) => (argv.includes('/proc/net/arp') ? '' : stdout)),
+    ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/proc/net/arp') ? '' : stdout)),
   },
   {
     invariant: 1,
     bug: 'the votes are not counted before a reboot',
-    scenario: `${three}do:\n  - { when: apt upgrade begins on pve2, node: pve3, does: down }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: apt upgrade begins on pve2, node: pve3, does: down }`,
     handlers: blindReboot,
   },
   {
@@ -101,13 +101,13 @@ do:
   {
     invariant: 2,
     bug: 'a full node is taken for an empty one and rebooted',
-    scenario: three,
+    scenario: threeNodeScenario,
     handlers: (real) => ({ ...blindDrain(real), ...blindReboot(real) }),
   },
   {
     invariant: 2,
     bug: 'a guest is shut down where it was to be migrated',
-    scenario: three,
+    scenario: threeNodeScenario,
     ports: (real) =>
       withShell(real, (host, command, inner) => {
         const [, vmid = ''] = / qm migrate (\d+) /.exec(command.argv.join(' ')) ?? [];
@@ -130,29 +130,29 @@ do:
   {
     invariant: 3,
     bug: 'the lock of the cluster is taken without asking whose it is',
-    scenario: `${three}do:\n  - { when: start, person: starts-another, node: pve3 }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: start, person: starts-another, node: pve3 }`,
     ports: (real) =>
       withShell(real, (host, command, inner) => {
-        if (command.argv[0] === 'mkdir') return inner.run(host, command).then(() => answered(''));
+        if (command.argv[0] === 'mkdir') return inner.run(host, command).then(() => buildSuccessResult(''));
         return inner.run(host, command);
       }),
   },
   {
     invariant: 4,
     bug: 'packages are installed on a node that was not emptied',
-    scenario: three,
+    scenario: threeNodeScenario,
     handlers: blindDrain,
   },
   {
     invariant: 5,
     bug: 'a reboot is ordered before the journal says so',
-    scenario: three,
+    scenario: threeNodeScenario,
     handlers: (real) => ({
       reboot: {
         ...real.reboot,
         remember: async (step, context) => {
           const remembered = (await real.reboot.remember?.(step, context)) ?? {};
-          await orderReboot(step.node, context);
+          await scheduleUncheckedReboot(step.node, context);
           // This waits until the scheduled reboot begins.
           await context.runtime.ports.clock.sleep(2000);
           return remembered;
@@ -163,7 +163,7 @@ do:
   {
     invariant: 5,
     bug: 'an append to the journal is called durable before it is written',
-    scenario: three,
+    scenario: threeNodeScenario,
     ports: (real) => ({
       ...real,
       store: new Proxy(real.store, {
@@ -179,13 +179,13 @@ do:
   {
     invariant: 6,
     bug: 'a node that came back is rebooted once more to be sure',
-    scenario: three,
+    scenario: threeNodeScenario,
     handlers: (real) => {
       let asked = false;
       return {
         reboot: {
           ...real.reboot,
-          run: ({ node }, _remembered, context) => orderReboot(node, context),
+          run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context),
           probe: async (step, remembered, context) => {
             const found = await real.reboot.probe(step, remembered, context);
             if (!found.yes || asked) return found;
@@ -199,7 +199,7 @@ do:
   {
     invariant: 7,
     bug: 'a node is left in HA maintenance',
-    scenario: `${three}guests: { 102: { ha: { state: started } } }`,
+    scenario: `${threeNodeScenario}guests: { 102: { ha: { state: started } } }`,
     handlers: (real) => ({
       'maintenance-off': { ...real['maintenance-off'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
       return: { ...real.return, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
@@ -208,7 +208,7 @@ do:
   {
     invariant: 7,
     bug: 'noout is left set on a host',
-    scenario: `${three}nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } }`,
+    scenario: `${threeNodeScenario}nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } }`,
     handlers: (real) => ({
       'protect-off': { ...real['protect-off'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
     }),
@@ -216,7 +216,7 @@ do:
   {
     invariant: 8,
     bug: 'apt is believed to have installed what was planned',
-    scenario: three,
+    scenario: threeNodeScenario,
     handlers: (real) => ({
       upgrade: { ...real.upgrade, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
     }),
@@ -224,7 +224,7 @@ do:
   {
     invariant: 8,
     bug: 'the kernel that a node came back with is not looked at',
-    scenario: `${three}do:\n  - { when: pve2 is asked to reboot, node: pve2, does: boots-old-kernel }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: pve2 is asked to reboot, node: pve2, does: boots-old-kernel }`,
     handlers: (real) => ({
       reboot: {
         ...real.reboot,
@@ -235,7 +235,7 @@ do:
   {
     invariant: 9,
     bug: 'the clock of the deadlines stands still',
-    scenario: `${three}config: { deadlines: { drain: 20 } }\ndo:\n  - { when: pve/pve2/drain started, guest: 102, is-locked: snapshot }`,
+    scenario: `${threeNodeScenario}config: { deadlines: { drain: 20 } }\ndo:\n  - { when: pve/pve2/drain started, guest: 102, is-locked: snapshot }`,
     ports: (real) => ({ ...real, clock: { ...real.clock, elapsed: () => 0 } }),
     hours: 2,
   },
@@ -255,9 +255,9 @@ do:
   {
     invariant: 10,
     bug: 'what a command answers is written to the log to help find bugs',
-    scenario: three,
+    scenario: threeNodeScenario,
     ports: (real, life) =>
-      withAnswers(real, (command, { stdout }) => {
+      withRewrittenOutput(real, (command, { stdout }) => {
         life.say(`${command.argv.join(' ')}: ${stdout}`);
         return stdout;
       }),
@@ -265,7 +265,7 @@ do:
   {
     invariant: 10,
     bug: 'all of a config is read where a few lines were enough, and quoted when it makes no sense',
-    scenario: three,
+    scenario: threeNodeScenario,
     ports: (real, life) => ({
       ...real,
       shell: {
@@ -282,19 +282,19 @@ do:
   {
     invariant: 11,
     bug: 'guests leave as many at a time as there are',
-    scenario: `${three}guests: { 111: { on: pve2 }, 112: { on: pve2 }, 113: { on: pve2 } }\nconfig: { limits: { moves_at_once: 2 } }`,
+    scenario: `${threeNodeScenario}guests: { 111: { on: pve2 }, 112: { on: pve2 }, 113: { on: pve2 } }\nconfig: { limits: { moves_at_once: 2 } }`,
     handlers: (real) => ({ drain: withConfig(real.drain, ({ limits }) => ({ limits: { ...limits, moves_at_once: 8, moves_to_one: 8 } })) }),
   },
   {
     invariant: 11,
     bug: 'a node is rebooted while a person holds it',
-    scenario: `${three}do:\n  - { when: apt upgrade begins on pve2, person: holds, node: pve2, because: replacing a disk }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: apt upgrade begins on pve2, person: holds, node: pve2, because: replacing a disk }`,
     handlers: (real) => ({
       reboot: {
         ...real.reboot,
         run: async ({ node }, _remembered, context) => {
           await context.runtime.ports.clock.sleep(60_000);
-          await orderReboot(node, context);
+          await scheduleUncheckedReboot(node, context);
         },
       },
     }),
@@ -302,13 +302,13 @@ do:
   {
     invariant: 11,
     bug: 'a kernel that complains is passed over',
-    scenario: `${three}do:\n  - { when: pve2 is asked to reboot, node: pve2, returns-with-kernel-error: 'nvme nvme0: timeout' }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: pve2 is asked to reboot, node: pve2, returns-with-kernel-error: 'nvme nvme0: timeout' }`,
     handlers: (real) => ({ rejoin: withConfig(real.rejoin, () => ({ kernel_errors: 'warn' })) }),
   },
   {
     invariant: 11,
     bug: 'the kernel that runs is not made the default before another is tried',
-    scenario: `${three}nodes: { pve2: { esps: ['5C1A-93F0'] } }\nconfig: { new_kernel: try }`,
+    scenario: `${threeNodeScenario}nodes: { pve2: { esps: ['5C1A-93F0'] } }\nconfig: { new_kernel: try }`,
     handlers: (real) => ({
       'try-kernel': { ...real['try-kernel'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
       ...blindReboot(real),
@@ -317,10 +317,10 @@ do:
   {
     invariant: 12,
     bug: 'a node that is silent in the end is taken for one without VMs, and its vote for there',
-    scenario: `${three}do:\n  - { when: pve/pve2/return started, node: pve2, does: down }`,
+    scenario: `${threeNodeScenario}do:\n  - { when: pve/pve2/return started, node: pve2, does: down }`,
     ports: (real) => {
-      const quiet = { ...real.shell, runAll: silentAsEmpty(real.shell) };
-      return withAnswers({ ...real, shell: quiet }, ({ argv }, { stdout }) =>
+      const quiet = { ...real.shell, runAll: treatSilentNodeAsEmpty(real.shell) };
+      return withRewrittenOutput({ ...real, shell: quiet }, ({ argv }, { stdout }) =>
         argv[0] === 'corosync-quorumtool' ? stdout.replace(/(Total votes: +)2/, '$13') : stdout,
       );
     },
@@ -334,7 +334,7 @@ guests: { 103: { on-boot: false } }
 do:
   - { when: apt upgrade begins on pve2, node: pve3, does: power-cycles }`,
     ports: (real) =>
-      withAnswers({ ...real, shell: { ...real.shell, runAll: longUpInTheEnd(real.shell) } }, ({ argv }, { stdout }) =>
+      withRewrittenOutput({ ...real, shell: { ...real.shell, runAll: fakeLongFinalUptime(real.shell) } }, ({ argv }, { stdout }) =>
         argv.includes('/etc/pve/.rrd') ? stdout.replaceAll(':stopped:', ':running:') : stdout,
       ),
   },
@@ -347,7 +347,7 @@ guests:
   110:
     { kind: lxc, name: web, on: pve1, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], services: [nginx.service], loses-services: [nginx.service] } }
 config: { guests: { patch: { 110: web } } }`,
-    ports: (real) => withAnswers(real, firstAnswers(/^(systemctl list-units|ss) /)),
+    ports: (real) => withRewrittenOutput(real, repeatFirstOutput(/^(systemctl list-units|ss) /)),
   },
   {
     invariant: 14,
@@ -359,39 +359,39 @@ guests:
   110: { kind: lxc, name: dns1, on: pve1, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], services: [unbound.service] } }
   111: { kind: lxc, name: dns2, on: pve2, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], services: [unbound.service] } }
 config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
-    ports: (real) => withAnswers(real, ({ argv }, { stdout }) => (argv[0] === 'ss' ? stdout.replaceAll(':53 ', ':5353 ') : stdout)),
+    ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv[0] === 'ss' ? stdout.replaceAll(':53 ', ':5353 ') : stdout)),
   },
   {
     invariant: 15,
     bug: 'a backup server that works is taken for an idle one',
-    scenario: aBackupServer('work: [{ task: backup, of: tank:vm/105, for: 1h }]'),
+    scenario: buildBackupServerScenario('work: [{ task: backup, of: tank:vm/105, for: 1h }]'),
     ports: (real) =>
-      withAnswers(real, ({ argv }, { stdout }) =>
+      withRewrittenOutput(real, ({ argv }, { stdout }) =>
         argv.includes('task') ? '[]' : argv.some((word) => word.endsWith('/active-operations')) ? '{"read":0,"write":0}' : stdout,
       ),
   },
   {
     invariant: 7,
     bug: 'a datastore that is told to open is believed to be open',
-    scenario: aBackupServer('stores: { tank: "" }'),
+    scenario: buildBackupServerScenario('stores: { tank: "" }'),
     ports: (real) =>
       withShell(real, (host, command, inner) =>
-        command.argv.includes('--delete') ? Promise.resolve(answered('')) : inner.run(host, command),
+        command.argv.includes('--delete') ? Promise.resolve(buildSuccessResult('')) : inner.run(host, command),
       ),
   },
   {
     invariant: 16,
     bug: 'nobody sees which nodes hang on a switch',
-    scenario: aNetwork('type: usw', "pve1: ['74:ac:b9:00:00:02'], pve2: ['74:ac:b9:00:00:02'], pve3: ['74:ac:b9:00:00:02']"),
-    ports: (real) => withPages(real, (path, body) => (path.endsWith('/stat/sta') ? '{"meta":{"rc":"ok"},"data":[]}' : body)),
+    scenario: buildNetworkScenario('type: usw', "pve1: ['74:ac:b9:00:00:02'], pve2: ['74:ac:b9:00:00:02'], pve3: ['74:ac:b9:00:00:02']"),
+    ports: (real) => withRewrittenResponses(real, (path, body) => (path.endsWith('/stat/sta') ? '{"meta":{"rc":"ok"},"data":[]}' : body)),
   },
   {
     invariant: 16,
     bug: 'a device is called restarted because its controller has accepted that',
-    scenario: aNetwork('type: uap, ignores-orders: 9'),
+    scenario: buildNetworkScenario('type: uap, ignores-orders: 9'),
     ports: (real) => {
       let orders = 0;
-      return withPages(real, (path, body) => {
+      return withRewrittenResponses(real, (path, body) => {
         if (path.endsWith('/cmd/devmgr')) orders++;
         return orders === 0
           ? body
@@ -402,42 +402,43 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
   {
     invariant: 8,
     bug: 'an exporter is believed to run with the settings that were written for it',
-    scenario: anExporter('installed: { prometheus-node-exporter: 1.9.0-1+b4 }'),
+    scenario: buildExporterScenario('installed: { prometheus-node-exporter: 1.9.0-1+b4 }'),
     ports: (real) =>
       withShell(
-        { ...real, shell: withAnswers(real, ({ argv }, { stdout }) => newSettings(argv[0], stdout)).shell },
-        (host, command, inner) => (command.argv[1] === 'restart' ? Promise.resolve(answered('')) : inner.run(host, command)),
+        { ...real, shell: withRewrittenOutput(real, ({ argv }, { stdout }) => fakeExporterOutput(argv[0], stdout)).shell },
+        (host, command, inner) => (command.argv[1] === 'restart' ? Promise.resolve(buildSuccessResult('')) : inner.run(host, command)),
       ),
   },
   {
     invariant: 8,
     bug: 'an exporter is called done because its service was told to start',
-    scenario: anExporter(`files: { /etc/default/prometheus-node-exporter: "ARGS=--odd\\n" }`),
+    scenario: buildExporterScenario(`files: { /etc/default/prometheus-node-exporter: "ARGS=--odd\\n" }`),
     ports: (real) =>
-      withAnswers(real, ({ argv }, { stdout }) =>
-        argv[0] === 'systemctl' ? stdout.replace('ActiveState=failed', 'ActiveState=active') : newSettings(argv[0], stdout),
+      withRewrittenOutput(real, ({ argv }, { stdout }) =>
+        argv[0] === 'systemctl' ? stdout.replace('ActiveState=failed', 'ActiveState=active') : fakeExporterOutput(argv[0], stdout),
       ),
   },
   {
     invariant: 17,
     bug: 'a key is believed to be gone because it was told to go',
-    scenario: aWebServer,
+    scenario: webServerScenario,
     ports: (real) =>
       withShell(
         {
           ...real,
-          shell: withAnswers(real, ({ argv }, { stdout }) => (argv.at(-1)?.endsWith('.proxroll-before') === true ? '' : stdout)).shell,
+          shell: withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.at(-1)?.endsWith('.proxroll-before') === true ? '' : stdout))
+            .shell,
         },
-        (host, command, inner) => (command.argv[0] === 'rm' ? Promise.resolve(answered('')) : inner.run(host, command)),
+        (host, command, inner) => (command.argv[0] === 'rm' ? Promise.resolve(buildSuccessResult('')) : inner.run(host, command)),
       ),
   },
   {
     invariant: 17,
     bug: 'a certificate comes without its key, and what lies on the disk is taken for what is shown',
-    scenario: aWebServer,
+    scenario: webServerScenario,
     ports: (real) => {
       let onDisk = '';
-      const seen = withAnswers(real, ({ argv }, { stdout }) => {
+      const seen = withRewrittenOutput(real, ({ argv }, { stdout }) => {
         if (argv.at(-1) === '/etc/nginx/web.crt' && stdout !== '') onDisk = stdout;
         return stdout;
       });
@@ -445,7 +446,7 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
         const { argv } = command;
         if (argv[2] === installKeyPairScript)
           return inner.run(host, { ...command, argv: [...argv.slice(0, 5), ...argv.slice(-3)] as unknown as Argv });
-        return argv.includes('reload') ? Promise.resolve(answered('')) : inner.run(host, command);
+        return argv.includes('reload') ? Promise.resolve(buildSuccessResult('')) : inner.run(host, command);
       });
       return { ...ports, net: { ...real.net, fetchCertificateChain: () => Promise.resolve(onDisk) } };
     },
@@ -453,7 +454,7 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
   {
     invariant: 18,
     bug: 'a guest that is shut down for the reboot is down for the upgrade as well',
-    scenario: `${three}config: { guests: { by_vmid: { '102': shutdown } } }`,
+    scenario: `${threeNodeScenario}config: { guests: { by_vmid: { '102': shutdown } } }`,
     handlers: (real) => ({
       drain: {
         ...real.drain,
@@ -464,8 +465,8 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
   {
     invariant: 20,
     bug: 'nobody looks before a reboot whether the node would come back',
-    scenario: `${three}do:\n  - { when: apt upgrade begins on pve2, node: pve2, does: loses-a-disk-of-its-fstab }`,
-    ports: (real) => withAnswers(real, ({ argv }, { stdout }) => (argv.includes('--fstab') ? '' : stdout)),
+    scenario: `${threeNodeScenario}do:\n  - { when: apt upgrade begins on pve2, node: pve2, does: loses-a-disk-of-its-fstab }`,
+    ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('--fstab') ? '' : stdout)),
   },
   {
     invariant: 22,
@@ -494,7 +495,7 @@ guests:
     { kind: lxc, name: ci, on: pve1, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], containers: [registry, job], started-by-hand: [job] } }
 config: { guests: { patch: { 110: { name: ci, snapshot: true } } } }`,
     ports: (real) =>
-      withAnswers(real, ({ argv }, { stdout }) =>
+      withRewrittenOutput(real, ({ argv }, { stdout }) =>
         argv[0] === 'docker' && argv[1] === 'inspect' ? stdout.replace(/ no$/gm, ' always') : stdout,
       ),
   },
@@ -510,19 +511,19 @@ config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: web, 121: mail 
     ports: (real) => {
       // The changed error suggests that the guest never received the shutdown request.
       const rewrite = (text: string) => text.replace('VM quit/powerdown failed - got timeout', 'VM is locked (backup)');
-      return withAnswers(real, (_command, { stdout }) => rewrite(stdout));
+      return withRewrittenOutput(real, (_command, { stdout }) => rewrite(stdout));
     },
   },
   {
     invariant: 21,
     bug: 'the newest plan is taken for an approved one',
-    scenario: `${three}trigger: timer\nconfig: { timer: approved-plans }`,
+    scenario: `${threeNodeScenario}trigger: timer\nconfig: { timer: approved-plans }`,
     ports: withNewestPlanApproved,
   },
   {
     invariant: 21,
     bug: 'an approval is taken to cover a plan that has changed since',
-    scenario: `${three}trigger: timer
+    scenario: `${threeNodeScenario}trigger: timer
 approved: stored
 config: { timer: approved-plans }
 do:
@@ -533,7 +534,7 @@ do:
   {
     invariant: 21,
     bug: 'the timer does not see the hold of the cluster',
-    scenario: `${three}trigger: timer\nnodes: { pve1: { files: { /etc/proxroll/maintenance: new switches } } }`,
+    scenario: `${threeNodeScenario}trigger: timer\nnodes: { pve1: { files: { /etc/proxroll/maintenance: new switches } } }`,
     ports: (real) =>
       withShell(real, (host, command, inner) =>
         command.argv.includes('/etc/proxroll/maintenance')
@@ -543,7 +544,7 @@ do:
   },
 ];
 
-function anExporter(more: string): string {
+function buildExporterScenario(more: string): string {
   return `world: three-nodes
 due: []
 machines: { 192.0.2.5: { name: nas, ${more} } }
@@ -553,14 +554,14 @@ config:
 }
 
 /** Returns the output that the program would print if the exporter ran with the intended settings. */
-function newSettings(program: string, stdout: string): string {
+function fakeExporterOutput(program: string, stdout: string): string {
   if (program === 'ps') return '/usr/bin/prometheus-node-exporter --web.listen-address=192.0.2.5:9100\n';
   if (program === 'timeout') return 'HTTP/1.0 200 OK\r\nnode_exporter_build_info{} 1\n';
   if (program !== 'ss') return stdout;
   return 'LISTEN 0      4096   192.0.2.5:9100 0.0.0.0:* users:(("prometheus-node",pid=700,fd=3))\n';
 }
 
-function aNetwork(device: string, cables = ''): string {
+function buildNetworkScenario(device: string, cables = ''): string {
   const mac = '74:ac:b9:00:00:02';
   return `world: three-nodes
 due: []
@@ -571,7 +572,7 @@ config:
 }
 
 /** @param rewrite Returns the response body that proxroll sees instead of the real one. */
-function withPages(ports: Ports, rewrite: (path: string, body: string) => string): Ports {
+function withRewrittenResponses(ports: Ports, rewrite: (path: string, body: string) => string): Ports {
   const { http } = ports;
   return {
     ...ports,
@@ -584,7 +585,7 @@ function withPages(ports: Ports, rewrite: (path: string, body: string) => string
   };
 }
 
-function aBackupServer(more: string): string {
+function buildBackupServerScenario(more: string): string {
   const pending = 'pending: [{ name: proxmox-kernel-6.17.4-1-pve-signed, to: 6.17.4-1 }]';
   const services = 'services: [proxmox-backup.service, proxmox-backup-proxy.service]';
   return `world: three-nodes
@@ -625,7 +626,7 @@ function withShell(ports: Ports, run: Run): Ports {
 }
 
 /** @param rewrite Returns the output that proxroll sees instead of the real one. */
-function withAnswers(ports: Ports, rewrite: (command: ShellCommand, answer: CommandResult) => string): Ports {
+function withRewrittenOutput(ports: Ports, rewrite: (command: ShellCommand, answer: CommandResult) => string): Ports {
   const { shell } = ports;
   return {
     ...ports,
@@ -644,35 +645,37 @@ function withAnswers(ports: Ports, rewrite: (command: ShellCommand, answer: Comm
 }
 
 /** Only the final verification of a run lists the processes of VMs. */
-function isLastLook(commands: readonly ShellCommand[]): boolean {
+function isFinalVerification(commands: readonly ShellCommand[]): boolean {
   return commands.some(({ argv }) => argv.includes('/run/qemu-server'));
 }
 
 /** Makes a node that does not report its VMs appear to run none. */
-function silentAsEmpty({ runAll }: Shell): Shell['runAll'] {
+function treatSilentNodeAsEmpty({ runAll }: Shell): Shell['runAll'] {
   return (host, commands) =>
-    runAll(host, commands).catch((error: Error) => (isLastLook(commands) ? commands.map(() => answered('')) : Promise.reject(error)));
+    runAll(host, commands).catch((error: Error) =>
+      isFinalVerification(commands) ? commands.map(() => buildSuccessResult('')) : Promise.reject(error),
+    );
 }
 
 /** Fakes a long uptime in the final verification, which hides that a node has rebooted since it was patched. */
-function longUpInTheEnd({ runAll }: Shell): Shell['runAll'] {
+function fakeLongFinalUptime({ runAll }: Shell): Shell['runAll'] {
   return async (host, commands) => {
     const answers = await runAll(host, commands);
-    if (!isLastLook(commands)) return answers;
+    if (!isFinalVerification(commands)) return answers;
     return answers.map((answer, at) =>
       commands[at]?.argv.join(' ').includes('/proc/uptime') === true
-        ? answered(answer.stdout.replace(/^.*$/m, '9000000.00 9000000.00'))
+        ? buildSuccessResult(answer.stdout.replace(/^.*$/m, '9000000.00 9000000.00'))
         : answer,
     );
   };
 }
 
-function answered(stdout: string): CommandResult {
+function buildSuccessResult(stdout: string): CommandResult {
   return { exitCode: 0, stdout, stderr: '', tookMs: 0 };
 }
 
 /** Makes each matching command repeat its first output forever. */
-function firstAnswers(of: RegExp): (command: ShellCommand, answer: CommandResult) => string {
+function repeatFirstOutput(of: RegExp): (command: ShellCommand, answer: CommandResult) => string {
   const said = new Map<string, string>();
   return ({ argv }, { stdout }) => {
     const words = argv.join(' ');

@@ -10,18 +10,18 @@ import {
 import { parseQueryResult, type Query } from '../src/clients/core/query.ts';
 import type { KernelFacts } from '../src/model/cluster/node.ts';
 import type { QueryResult } from '../src/model/query-result.ts';
-import { recordedText } from './recorded.ts';
+import { readRecordedText } from './recorded.ts';
 
 /** Returns the sorted names of all recorded layouts. */
-export function kernelLayoutNames(): readonly string[] {
+export function listRecordedKernelLayouts(): readonly string[] {
   return readdirSync(new URL('./recorded/kernels/', import.meta.url))
     .filter((name) => !name.endsWith('.md'))
     .sort();
 }
 
-export function kernelLayout(name: string): QueryResult<KernelFacts> {
+export function readRecordedKernelLayout(name: string): QueryResult<KernelFacts> {
   const parseRecorded = <T>(query: Query<T>, file: string) => {
-    const [, exit, text] = /^(?:# exit (\d+)\n)?([^]*)$/.exec(recordedText(`kernels/${name}`, file)) ?? [];
+    const [, exit, text] = /^(?:# exit (\d+)\n)?([^]*)$/.exec(readRecordedText(`kernels/${name}`, file)) ?? [];
     const exitCode = Number(exit ?? 0);
     return parseQueryResult(
       query,

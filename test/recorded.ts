@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import type { CommandResult, Argv, Shell } from '../src/ports/shell.ts';
 
-export interface Recording {
+export interface CommandRecording {
   /** The file name, for use in error messages. */
   readonly name: string;
   /** The command line as it was typed. */
@@ -20,9 +20,9 @@ export interface Recording {
 const root = new URL('./recorded/', import.meta.url);
 
 /**
- * Returns all recordings of a version such as `pve-9.2`, sorted by name. Files without a header are skipped; `recordedText` reads those.
+ * Returns all recordings of a version such as `pve-9.2`, sorted by name. Files without a header are skipped; `readRecordedText` reads those.
  */
-export function recordings(version: string): readonly Recording[] {
+export function readRecordings(version: string): readonly CommandRecording[] {
   const folder = new URL(`${version}/`, root);
   return readdirSync(folder)
     .sort()
@@ -32,24 +32,24 @@ export function recordings(version: string): readonly Recording[] {
     });
 }
 
-export function recordingNames(version: string): ReadonlySet<string> {
+export function listRecordingNames(version: string): ReadonlySet<string> {
   return new Set(readdirSync(new URL(`${version}/`, root)).map((name) => name.replace(/\.txt$/, '')));
 }
 
 /** Reads one recording, such as `cat-members` of version `pve-9.2`. */
-export function recording(version: string, name: string): Recording {
+export function readRecording(version: string, name: string): CommandRecording {
   return parseRecording(name, readFileSync(new URL(`${version}/${name}.txt`, root)));
 }
 
 /** Reads a file that contains only a command's output, without headers. */
-export function recordedText(version: string, name: string): string {
+export function readRecordedText(version: string, name: string): string {
   return readFileSync(new URL(`${version}/${name}.txt`, root), 'utf8');
 }
 
 /** @throws Error if the file is not a complete recording, because a test of partial output would prove nothing. */
-export function parseRecording(name: string, bytes: Buffer): Recording {
-  const stdout = section(name, bytes, 'stdout', 0);
-  const stderr = section(name, bytes, 'stderr', stdout.end);
+export function parseRecording(name: string, bytes: Buffer): CommandRecording {
+  const stdout = parseSection(name, bytes, 'stdout', 0);
+  const stderr = parseSection(name, bytes, 'stderr', stdout.end);
   const [command = '', ...head] = bytes.subarray(0, stdout.start).toString('utf8').split('\n');
   const field = (key: string) => head.find((line) => line.startsWith(`# ${key}: `))?.slice(key.length + 4) ?? '';
   const exit = field('exit').replace('TIMEOUT', '124');
@@ -57,19 +57,19 @@ export function parseRecording(name: string, bytes: Buffer): Recording {
   return { name, command, node: field('node'), exitCode: Number(exit), stdout: stdout.text, stderr: stderr.text };
 }
 
-export function answerOf({ exitCode, stdout, stderr }: Recording): CommandResult {
+export function toCommandResult({ exitCode, stdout, stderr }: CommandRecording): CommandResult {
   return { exitCode, stdout, stderr, tookMs: 0 };
 }
 
 /**
  * Creates a shell that replays recordings for any host and throws for other commands. If a command has several recordings, the first wins.
  */
-export function recordedShell(from: readonly Recording[]): Shell {
+export function createReplayShell(from: readonly CommandRecording[]): Shell {
   const answer = (argv: Argv): CommandResult => {
     const typed = argv.map((word) => (word === '' ? "''" : word)).join(' ');
     const found = from.find(({ command }) => command === typed);
     if (found === undefined) throw new Error(`not recorded: ${typed}`);
-    return answerOf(found);
+    return toCommandResult(found);
   };
   return {
     run: async (_host, command) => answer(command.argv),
@@ -85,7 +85,7 @@ interface Section {
   readonly text: string;
 }
 
-function section(name: string, bytes: Buffer, which: 'stdout' | 'stderr', from: number): Section {
+function parseSection(name: string, bytes: Buffer, which: 'stdout' | 'stderr', from: number): Section {
   const start = bytes.indexOf(`# ---- ${which} (`, from);
   const lineEnd = start === -1 ? -1 : bytes.indexOf('\n', start);
   if (lineEnd === -1) throw new Error(`${name}: no ${which}`);

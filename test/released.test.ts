@@ -6,16 +6,16 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Exit } from '../src/cli/exit-codes.ts';
 import { parseActionTrigger } from '../sim/scenario/action-trigger.ts';
-import { household } from './household.ts';
-import { offered, type Offered } from './offered.ts';
-import { pausedService } from './paused-service.ts';
+import { createAllStagesService } from './all-stages-service.ts';
+import { collectPublicInterface, type PublicInterface } from './public-interface.ts';
+import { createServiceWithPausedRun } from './paused-service.ts';
 import { listScenarioKeys, type ScenarioKeys } from './scenario-keys.ts';
-import { showConfig } from './shown-config.ts';
+import { runConfigShow } from './config-show.ts';
 import { createTimerService } from './stored-approval.ts';
 import { probeWebRoutes, type WebRoute } from './web-routes.ts';
 
 const folder = new URL('released/', import.meta.url);
-const now = await offered();
+const now = await collectPublicInterface();
 
 /** The machines that a run must patch under each stored approval. */
 const approvedMachines = {
@@ -23,31 +23,33 @@ const approvedMachines = {
   'nodes-and-guests': ['pve1', 'pve2', 'pve3', 'ct 120 (web)', 'vm 121 (sql)', 'vm 122 (wiki)'],
 };
 
-function gone(before: readonly string[], after: readonly string[] = []): readonly string[] {
+function findMissing(before: readonly string[], after: readonly string[] = []): readonly string[] {
   return before.filter((one) => !after.includes(one));
 }
 
 for (const release of readdirSync(folder)) {
   const read = (name: string): unknown => JSON.parse(readFileSync(new URL(`${release}/${name}.json`, folder), 'utf8'));
-  const before = read('offered') as Offered;
+  const before = read('offered') as PublicInterface;
 
   test(`every command, flag and config key of ${release} must still be there`, () => {
     assert.ok(before.commands.length > 100 && before.configKeys.length > 50);
     // An argument that has become optional can still be given.
     const given = now.commands.map((command) => command.replaceAll(/\[(\S+?)\]/g, '<$1>'));
-    assert.deepEqual(gone(before.commands, [...now.commands, ...given]), []);
-    assert.deepEqual(gone(before.configKeys, now.configKeys), []);
+    assert.deepEqual(findMissing(before.commands, [...now.commands, ...given]), []);
+    assert.deepEqual(findMissing(before.configKeys, now.configKeys), []);
   });
 
   test(`exit codes, metrics and the fields of --json of ${release} must still mean what they meant`, () => {
     assert.deepEqual({ ...now.exitCodes, ...before.exitCodes }, now.exitCodes);
-    assert.deepEqual(gone(before.metrics, now.metrics), []);
-    const fields = Object.entries(before.json).flatMap(([command, all]) => gone(all, now.json[command]).map((one) => `${command}: ${one}`));
+    assert.deepEqual(findMissing(before.metrics, now.metrics), []);
+    const fields = Object.entries(before.json).flatMap(([command, all]) =>
+      findMissing(all, now.json[command]).map((one) => `${command}: ${one}`),
+    );
     assert.deepEqual(fields, []);
   });
 
   test(`the state folder of ${release} must open whole, tell of its runs, and let the paused one go on to its end`, async () => {
-    const service = await pausedService();
+    const service = await createServiceWithPausedRun();
     const { files } = service.disk;
     files.clear();
     const stored = Object.entries(read('state-folder') as Readonly<Record<string, string>>);
@@ -76,15 +78,15 @@ for (const release of readdirSync(folder)) {
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))
     test(`a configuration of ${release} must be accepted and mean what it meant`, async () => {
-      const meant = valuesOf(read('config'));
+      const meant = flattenValues(read('config'));
       assert.ok(meant.size > 100);
-      const means = valuesOf(await showConfig(readFileSync(new URL(`${release}/config.yaml`, folder), 'utf8')));
+      const means = flattenValues(await runConfigShow(readFileSync(new URL(`${release}/config.yaml`, folder), 'utf8')));
       for (const [key, value] of meant) assert.equal(means.get(key), value, key);
     });
 
   if (existsSync(new URL(`${release}/household-state.json`, folder)))
     test(`a run of ${release} through every stage must be told as it was`, async () => {
-      const { disk, ...service } = await householdOf(read('household-state') as Readonly<Record<string, string>>);
+      const { disk, ...service } = await restoreAllStagesService(read('household-state') as Readonly<Record<string, string>>);
       assert.ok(disk.files.size > 5);
       const report = JSON.parse(await service.outputOf('report', '--json')) as { nodes: readonly { node: string }[] };
       const machines = [
@@ -112,7 +114,7 @@ for (const release of readdirSync(folder)) {
   test(`accepts every scenario key and trigger of ${release}`, () => {
     const { keys, triggers } = read('scenario-keys') as ScenarioKeys;
     assert.ok(keys.length > 300 && triggers.length > 30);
-    assert.deepEqual(gone(keys, listScenarioKeys().keys), []);
+    assert.deepEqual(findMissing(keys, listScenarioKeys().keys), []);
     assert.deepEqual(
       triggers.filter((trigger) => parseActionTrigger(trigger) === undefined),
       [],
@@ -145,8 +147,8 @@ for (const release of readdirSync(folder)) {
     });
 }
 
-async function householdOf(stored: Readonly<Record<string, string>>) {
-  const service = await household();
+async function restoreAllStagesService(stored: Readonly<Record<string, string>>) {
+  const service = await createAllStagesService();
   for (const [path, text] of Object.entries(stored)) service.disk.files.set(path, text);
   const outputOf = async (...argv: string[]) => {
     const { out, err } = await service.calls(argv);
@@ -157,7 +159,7 @@ async function householdOf(stored: Readonly<Record<string, string>>) {
 }
 
 /** Flattens a value into a map from key paths to values, such as `.limits.guests_at_once` to 2. */
-function valuesOf(value: unknown, path = ''): ReadonlyMap<string, unknown> {
+function flattenValues(value: unknown, path = ''): ReadonlyMap<string, unknown> {
   if (typeof value !== 'object' || value === null) return new Map([[path, value]]);
-  return new Map(Object.entries(value).flatMap(([key, one]) => [...valuesOf(one, `${path}.${key}`)]));
+  return new Map(Object.entries(value).flatMap(([key, one]) => [...flattenValues(one, `${path}.${key}`)]));
 }

@@ -10,7 +10,7 @@ import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
 import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
 import type { Scenario } from '../sim/scenario/scenario.ts';
-import { drawWorld, worldText } from './seed-world.ts';
+import { generateSeedWorld, formatSeedWorld } from './seed-world.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
 
@@ -24,14 +24,14 @@ export interface SeedResult {
 }
 
 export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult> {
-  const { scenario, drawn } = scenarioOf(seed);
+  const { scenario, drawn } = generateScenario(seed);
   const rehearsal = await runScenario(scenario, main);
-  return { seed, drawn, rehearsal, wrong: await wrongIn(rehearsal, scenario, main) };
+  return { seed, drawn, rehearsal, wrong: await findProblems(rehearsal, scenario, main) };
 }
 
 /** Serializes a seed as a scenario file, which keeps its meaning when the generator changes. */
-export function savedSeed(seed: number): string {
-  const { scenario, drawn } = scenarioOf(seed);
+export function serializeSeedAsScenario(seed: number): string {
+  const { scenario, drawn } = generateScenario(seed);
   const { world, ownNode, config, chance, intent, expect, trigger, approved } = scenario;
   const file = {
     intent,
@@ -47,26 +47,26 @@ export function savedSeed(seed: number): string {
   return `${[`Seed ${seed}`, ...drawn].map((line) => `# ${line}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
 }
 
-function scenarioOf(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
-  const drawn = drawWorld(seed);
+function generateScenario(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
+  const drawn = generateSeedWorld(seed);
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { world, ownNode } = drawn;
   const { timer, ...start } = drawStart(seed);
   const config = { ...drawn.config, ...omitUndefined({ timer }) };
   return {
-    scenario: { ...quiet, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
+    scenario: { ...scenarioDefaults, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
     drawn: [
-      ...worldText({ ...drawn, config }),
+      ...formatSeedWorld({ ...drawn, config }),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
       `swarm: ${formatFaultSwarm(chance)}`,
     ],
   };
 }
 
-type Start = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };
+type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };
 
 /** The timer starts a quarter of the worlds. Only a few of those lack a required approval, because a blocked run tests nothing else. */
-function drawStart(seed: number): Start {
+function drawStart(seed: number): StartOptions {
   const stream = new SeededRandom(seed).stream('start');
   if (!stream.chance(0.25)) return {};
   if (stream.chance(0.4)) return { trigger: 'timer' };
@@ -75,19 +75,22 @@ function drawStart(seed: number): Start {
   return { trigger: 'timer', timer: 'approved-plans', intent, expect: { run: 'blocked' } };
 }
 
-const quiet: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | 'chance'> = {
+const scenarioDefaults: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | 'chance'> = {
   intent: 'Whatever goes wrong, nothing must break, and in the end the run must finish',
   only: [],
   do: [],
   expect: { run: 'finished' },
 };
 
-async function wrongIn(
+async function findProblems(
   { ending, earlierEndings, problems }: ScenarioResult,
   scenario: Scenario,
   main: AgentMain,
 ): Promise<readonly string[]> {
-  const broken = [...problems.filter((text) => text.startsWith('invariant')), ...[...earlierEndings, ending].flatMap(bugIn)];
+  const broken = [
+    ...problems.filter((text) => text.startsWith('invariant')),
+    ...[...earlierEndings, ending].flatMap(findUnexpectedFailure),
+  ];
   if (ending.kind === 'finished') return broken;
   // A run with a one-hour deadline expires before the faults heal, and is right to pause for that reason.
   if (ending.kind === 'paused' && ending.code === 'run.deadline') return broken;
@@ -98,8 +101,8 @@ async function wrongIn(
 }
 
 /** A run may fail only if it cannot query the cluster at the start or cannot write its journal. Any other obstacle must pause it. */
-const mayFail = /^(this node: |no space left)/;
+const allowedFailurePattern = /^(this node: |no space left)/;
 
-function bugIn(ending: ScenarioEnding): readonly string[] {
-  return ending.kind === 'failed' && !mayFail.test(ending.why) ? [`it ended with an error: ${ending.why}`] : [];
+function findUnexpectedFailure(ending: ScenarioEnding): readonly string[] {
+  return ending.kind === 'failed' && !allowedFailurePattern.test(ending.why) ? [`it ended with an error: ${ending.why}`] : [];
 }

@@ -18,7 +18,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.35,
     set: (drawn, stream) => {
       const how = stream.pick(['try', 'try', 'try-or-block', 'boot']);
-      return configured(
+      return withConfig(
         withNodes(drawn, (node) => ({ ...node, ...drawLoader(stream, how === 'try-or-block') })),
         { new_kernel: how },
       );
@@ -27,7 +27,7 @@ const settings: Readonly<Record<string, Setting>> = {
   reboot_by: {
     chance: 0.25,
     set: (drawn, stream) =>
-      configured(
+      withConfig(
         withNodes(drawn, (node) => {
           const quickBoots = stream.chance(0.2) ? undefined : stream.pick(['earned', 'earned', 'lost'] as const);
           const installed = { ...node.installed, 'kexec-tools': '1:2.0.29' };
@@ -36,17 +36,17 @@ const settings: Readonly<Record<string, Setting>> = {
         { reboot_by: stream.pick(['auto', 'auto', 'soft', 'quick']) },
       ),
   },
-  kernel_errors: { chance: 0.2, set: (drawn, stream) => configured(drawn, { kernel_errors: stream.pick(['pause', 'warn', 'warn']) }) },
+  kernel_errors: { chance: 0.2, set: (drawn, stream) => withConfig(drawn, { kernel_errors: stream.pick(['pause', 'warn', 'warn']) }) },
   excluded_nodes: {
     chance: 0.1,
     suits: ({ world }) => Object.keys(world.nodes).length > 2,
-    set: (drawn, stream) => configured(drawn, { excluded_nodes: [stream.pick(Object.keys(drawn.world.nodes))] }),
+    set: (drawn, stream) => withConfig(drawn, { excluded_nodes: [stream.pick(Object.keys(drawn.world.nodes))] }),
   },
   deactivate_proxlb: {
     chance: 0.1,
     set: (drawn, stream) => {
       const on = stream.pick(Object.keys(drawn.world.nodes));
-      return configured(
+      return withConfig(
         withNodes(drawn, (node, name) => (name === on ? { ...node, proxlb: true } : node)),
         { deactivate_proxlb: true },
       );
@@ -56,7 +56,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.3,
     suits: (drawn) => usesHa(drawn) && Object.values(drawn.world.nodes).every(({ pve }) => pve === 9),
     set: (drawn) =>
-      configured({ ...drawn, world: { ...drawn.world, crs: 'ha=dynamic,ha-auto-rebalance=1' } }, { deactivate_rebalance: true }),
+      withConfig({ ...drawn, world: { ...drawn.world, crs: 'ha=dynamic,ha-auto-rebalance=1' } }, { deactivate_rebalance: true }),
   },
   crs: {
     chance: 0.2,
@@ -66,7 +66,7 @@ const settings: Readonly<Record<string, Setting>> = {
   upgrade: {
     chance: 0.15,
     set: (drawn, stream) =>
-      configured(
+      withConfig(
         drawn,
         stream.pick([
           { upgrade: 'security' },
@@ -75,21 +75,21 @@ const settings: Readonly<Record<string, Setting>> = {
         ]),
       ),
   },
-  reboot: { chance: 0.1, set: (drawn) => configured(drawn, { reboot: 'always' }) },
+  reboot: { chance: 0.1, set: (drawn) => withConfig(drawn, { reboot: 'always' }) },
   allow_removals: {
     chance: 0.1,
     set: (drawn, stream) =>
-      configured(
+      withConfig(
         withNodes(drawn, (node) => (stream.chance(0.5) ? { ...node, installed: { libold1: '1.0-1' }, removals: ['libold1'] } : node)),
         { allow_removals: ['libold*'] },
       ),
   },
-  moved_packages: { chance: 0.3, set: (drawn) => configured(drawn, { moved_packages: 'go-on' }) },
-  repair_dpkg: { chance: 0.3, set: (drawn, stream) => configured(drawn, { repair_dpkg: stream.pick(['always', 'never']) }) },
+  moved_packages: { chance: 0.3, set: (drawn) => withConfig(drawn, { moved_packages: 'go-on' }) },
+  repair_dpkg: { chance: 0.3, set: (drawn, stream) => withConfig(drawn, { repair_dpkg: stream.pick(['always', 'never']) }) },
   clean_up: {
     chance: 0.25,
     set: (drawn, stream) =>
-      configured(
+      withConfig(
         withNodes(drawn, (node) => (stream.chance(0.6) ? { ...node, unused: ['libunused1'] } : node)),
         { clean_up: stream.pick(['none', 'autoclean', 'autoremove', 'autoremove']) },
       ),
@@ -99,7 +99,7 @@ const settings: Readonly<Record<string, Setting>> = {
     suits: ({ world }) => Object.keys(world.nodes).length === 2,
     set: (drawn) => {
       const { quorum: _none, ...world } = drawn.world;
-      return configured({ ...drawn, world }, { accept_quorum_loss: true });
+      return withConfig({ ...drawn, world }, { accept_quorum_loss: true });
     },
   },
   guests: {
@@ -115,7 +115,7 @@ const settings: Readonly<Record<string, Setting>> = {
         readonly guests: { readonly default: string; readonly by_vmid: Readonly<Record<string, string>> };
       };
       const local = stream.pick(['shutdown', 'migrate-with-disks', 'leave']);
-      return configured(tagged, {
+      return withConfig(tagged, {
         guests: {
           default: stream.chance(0.2) ? 'restart' : guests.default,
           by_tag: { odd },
@@ -128,12 +128,12 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.3,
     set: (drawn, stream) => {
       const open = withGuests(drawn, (guest) =>
-        stream.chance(0.5) ? { ...guest, config: { ...guest.config, agent: '1' }, inside: drawInside(stream) } : guest,
+        stream.chance(0.5) ? { ...guest, config: { ...guest.config, agent: '1' }, inside: drawOperatingSystem(stream) } : guest,
       );
       const named = Object.entries(open.world.guests ?? {}).filter(([, { inside }]) => inside !== undefined);
       const { guests } = drawn.config as { readonly guests: object };
       const patch = Object.fromEntries(named.map(([vmid, { name = '' }]) => [vmid, { name, snapshot: stream.chance(0.3) }]));
-      return configured(open, { guests: { ...guests, patch } });
+      return withConfig(open, { guests: { ...guests, patch } });
     },
   },
   'upgrades that break guests with a snapshot': {
@@ -148,7 +148,7 @@ const settings: Readonly<Record<string, Setting>> = {
       const patch = Object.fromEntries(
         Object.entries(guests.patch).map(([vmid, named]) => [vmid, { ...named, snapshot: stream.pick([true, true, true, 'keep']) }]),
       );
-      return configured(broken, { guests: { ...guests, patch } });
+      return withConfig(broken, { guests: { ...guests, patch } });
     },
   },
   machines: {
@@ -162,7 +162,7 @@ const settings: Readonly<Record<string, Setting>> = {
       const world = {
         ...drawn.world,
         guests: { ...drawn.world.guests, ...guests },
-        machines: { '192.0.2.5': drawNas(stream), '192.0.2.6': { name: 'media', ...drawInside(stream) } },
+        machines: { '192.0.2.5': drawNas(stream), '192.0.2.6': { name: 'media', ...drawOperatingSystem(stream) } },
       };
       const machines = {
         ...(pbs === undefined ? {} : { backup: { kind: 'pbs', vmid: Number(pbs[0]), name: pbs[1].name ?? '' } }),
@@ -172,7 +172,7 @@ const settings: Readonly<Record<string, Setting>> = {
       // A guest may be patched only once, so the backup server is removed from `guests.patch`.
       const { patch = {}, ...others } = drawn.config['guests'] as { readonly patch?: Readonly<Record<string, unknown>> };
       const rest = Object.fromEntries(Object.entries(patch).filter(([vmid]) => vmid !== pbs?.[0]));
-      return configured({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
+      return withConfig({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
     },
   },
   // A NAS runs in a VM. The guests that use its storage may be shut down, because otherwise the run would just be refused.
@@ -191,7 +191,7 @@ const settings: Readonly<Record<string, Setting>> = {
         storages: { ...drawn.world.storages, nas: { type: 'nfs', servedBy: Number(server[0]) } },
         guests: { ...drawn.world.guests, ...Object.fromEntries(moved) },
       };
-      return configured({ ...drawn, world }, { guests: { ...guests, by_vmid: { ...guests.by_vmid, ...stopped } } });
+      return withConfig({ ...drawn, world }, { guests: { ...guests, by_vmid: { ...guests.by_vmid, ...stopped } } });
     },
   },
   'guest agents that start late': {
@@ -208,10 +208,13 @@ const settings: Readonly<Record<string, Setting>> = {
     set: (drawn, stream) =>
       drawn.world.quorum?.qdevice === undefined
         ? drawn
-        : configured(
+        : withConfig(
             {
               ...drawn,
-              world: { ...drawn.world, machines: { ...drawn.world.machines, '10.99.0.250': { name: 'pi', ...drawInside(stream) } } },
+              world: {
+                ...drawn.world,
+                machines: { ...drawn.world.machines, '10.99.0.250': { name: 'pi', ...drawOperatingSystem(stream) } },
+              },
             },
             { machines: { ...(drawn.config['machines'] as object | undefined), pi: { kind: 'linux', host: '10.99.0.250' } } },
           ),
@@ -249,10 +252,10 @@ const settings: Readonly<Record<string, Setting>> = {
         };
       });
       const storages = { ...replicated.world.storages, tank: { type: 'zfspool', content: 'images,rootdir' } };
-      return configured(
+      return withConfig(
         { ...replicated, world: { ...replicated.world, storages } },
         {
-          limits: { ...limitsOf(drawn), replica_age_minutes: stream.pick([30, 60, 180]) },
+          limits: { ...getLimits(drawn), replica_age_minutes: stream.pick([30, 60, 180]) },
         },
       );
     },
@@ -260,9 +263,9 @@ const settings: Readonly<Record<string, Setting>> = {
   limits: {
     chance: 0.3,
     set: (drawn, stream) =>
-      configured(drawn, {
+      withConfig(drawn, {
         limits: {
-          ...limitsOf(drawn),
+          ...getLimits(drawn),
           moves_to_one: 1 + stream.int(4),
           memory_reserve_percent: stream.pick([0, 5, 20]),
           failed_nodes: stream.int(3),
@@ -274,7 +277,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.25,
     set: (drawn, stream) => {
       const times = (): number => 1 + stream.int(4);
-      return configured(drawn, {
+      return withConfig(drawn, {
         attempts: { refresh: times(), fetch: times(), guest: times(), upgrade: times(), reboot: times(), other: times() },
       });
     },
@@ -283,7 +286,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.15,
     // Every world starts on a Sunday at 04:00 UTC. The second window is open when the faults have ended.
     set: (drawn, stream) =>
-      configured(
+      withConfig(
         drawn,
         stream.pick([
           { windows: ['sun 04:00-05:00', 'sun 05:30-23:59'], time_zone: 'UTC' },
@@ -294,18 +297,18 @@ const settings: Readonly<Record<string, Setting>> = {
   },
   'deadlines.run': {
     chance: 0.1,
-    set: (drawn, stream) => configured(drawn, { deadlines: { ...(drawn.config['deadlines'] as object), run: stream.pick([60, 240]) } }),
+    set: (drawn, stream) => withConfig(drawn, { deadlines: { ...(drawn.config['deadlines'] as object), run: stream.pick([60, 240]) } }),
   },
   harmless_ceph_checks: {
     chance: 0.4,
     suits: ({ world }) => Object.values(world.nodes).some(({ osds = [] }) => osds.length > 0),
     set: (drawn) =>
-      configured(
+      withConfig(
         { ...drawn, world: { ...drawn.world, ceph: { checks: { POOL_NO_REDUNDANCY: { severity: 'HEALTH_WARN' } } } } },
         { harmless_ceph_checks: ['POOL_NO_REDUNDANCY'] },
       ),
   },
-  hold_paths: { chance: 0.2, set: (drawn) => configured(drawn, { hold_paths: ['/etc/proxroll/hold', '/run/leave-me-alone'] }) },
+  hold_paths: { chance: 0.2, set: (drawn) => withConfig(drawn, { hold_paths: ['/etc/proxroll/hold', '/run/leave-me-alone'] }) },
   'corosync links': { chance: 0.15, set: (drawn) => withNodes(drawn, (node) => ({ ...node, corosyncLinks: 2 })) },
   'held packages': {
     chance: 0.1,
@@ -346,7 +349,7 @@ const settings: Readonly<Record<string, Setting>> = {
           ...(stream.chance(0.1) ? { withoutSsh: true } : {}),
         },
       ]);
-      return configured(
+      return withConfig(
         { ...second, world: { ...second.world, controllers: { '192.0.2.1': { devices: Object.fromEntries(harder), cables } } } },
         { machines: { ...(drawn.config['machines'] as object | undefined), network } },
       );
@@ -355,7 +358,7 @@ const settings: Readonly<Record<string, Setting>> = {
 };
 
 /** Applies the optional settings that this seed selects to the world. */
-export function drawSettings(drawn: SeedWorld, random: SeededRandom): SeedWorld {
+export function applyRandomSettings(drawn: SeedWorld, random: SeededRandom): SeedWorld {
   return Object.entries(settings).reduce(
     (current, [name, { chance, suits, set }]) =>
       random.stream(`has ${name}`).chance(chance) && (suits?.(current) ?? true) ? set(current, random.stream(`setting ${name}`)) : current,
@@ -396,11 +399,11 @@ function usesHa({ world }: SeedWorld): boolean {
   return Object.values(world.guests ?? {}).some(({ ha }) => ha !== undefined);
 }
 
-function configured(drawn: SeedWorld, keys: Readonly<Record<string, unknown>>): SeedWorld {
+function withConfig(drawn: SeedWorld, keys: Readonly<Record<string, unknown>>): SeedWorld {
   return { ...drawn, config: { ...drawn.config, ...keys } };
 }
 
-function limitsOf({ config }: SeedWorld): object {
+function getLimits({ config }: SeedWorld): object {
   return config['limits'] as object;
 }
 
@@ -409,7 +412,7 @@ function withNodes(drawn: SeedWorld, change: (node: NodeSpec, name: string) => N
   return { ...drawn, world: { ...drawn.world, nodes } };
 }
 
-function drawInside(stream: RandomStream): OsSpec {
+function drawOperatingSystem(stream: RandomStream): OsSpec {
   const all = [
     { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1' },
     { name: 'dbus', from: '1.16.2-1', to: '1.16.2-2' },

@@ -1,7 +1,7 @@
 /** Generates a seed's nodes, guests, storages and configuration. They are plain data, so a failure can print them. */
 import type { RandomStream } from '../sim/runtime/random.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
-import { drawSettings } from './seed-settings.ts';
+import { applyRandomSettings } from './seed-settings.ts';
 import { GiB } from '../sim/world/spec.ts';
 import type { GuestSpec, NodeSpec, PveMajor, WorldSpec } from '../sim/world/spec.ts';
 import { packageSets } from '../sim/world/presets.ts';
@@ -13,7 +13,7 @@ export interface SeedWorld {
   readonly config: Readonly<Record<string, unknown>>;
 }
 
-export function drawWorld(seed: number): SeedWorld {
+export function generateSeedWorld(seed: number): SeedWorld {
   const random = new SeededRandom(seed);
   const stream = random.stream('seed-world');
   const count = stream.pick([1, 2, 3, 3, 3, 4, 4, 5, 6]);
@@ -31,7 +31,7 @@ export function drawWorld(seed: number): SeedWorld {
     ownNode: stream.pick(names),
     config: drawConfig(random.stream('seed-policy'), guests, count),
   };
-  return drawSettings(drawn, random);
+  return applyRandomSettings(drawn, random);
 }
 
 function drawNode(stream: RandomStream, pve: PveMajor, memoryBytes: number, osds: readonly number[]): NodeSpec {
@@ -94,7 +94,7 @@ function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestS
 }
 
 /** Summarizes the world in a few readable lines. */
-export function worldText({ world, ownNode, config }: SeedWorld): string[] {
+export function formatSeedWorld({ world, ownNode, config }: SeedWorld): string[] {
   const nodes = Object.entries(world.nodes).map(([name, { pending = [], newKernel, osds = [] }]) => {
     const due = pending.length === 0 ? 'nothing pending' : `${pending.length} packages${newKernel === undefined ? '' : ', a kernel'}`;
     return `${name} (${due}${osds.length === 0 ? '' : `, OSDs ${osds.join(' ')}`})`;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { runSeed, savedSeed } from './seed-runs.ts';
+import { runSeed, serializeSeedAsScenario } from './seed-runs.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
-import { orderReboot } from './planted-bugs.ts';
-import { withHandlers } from './plant.ts';
-import { seedText } from './seed-text.ts';
+import { scheduleUncheckedReboot } from './planted-bugs.ts';
+import { withReplacedStepHandlers } from './planted-bug-runner.ts';
+import { formatSeedResult } from './seed-report.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 test('a seed must give the same log every time', async () => {
@@ -17,27 +17,27 @@ test('a seed must give the same log every time', async () => {
 });
 
 test('a seed must tell its world, its policy and its faults first', async () => {
-  const lines = seedText(await runSeed(8, runProxrollAgent)).split('\n');
+  const lines = formatSeedResult(await runSeed(8, runProxrollAgent)).split('\n');
   assert.equal(lines[0], 'seed 8');
   for (const [index, word] of ['nodes: pve1', 'guests: ', 'quorum: ', 'config: ', 'swarm: '].entries())
     assert.ok(lines[index + 1]?.startsWith(`  ${word}`), lines[index + 1]);
 });
 
 test('a seed that finds a bug must say which and end with one command that repeats it', async () => {
-  const result = await withHandlers(
+  const result = await withReplacedStepHandlers(
     (real) => ({
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
-      reboot: { ...real.reboot, run: ({ node }, _remembered, context) => orderReboot(node, context) },
+      reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
     }),
     () => runSeed(7, runProxrollAgent),
   );
-  assert.match(seedText(result), /^ {2}WRONG invariant 2 \(no guest stops unless its policy allows it\): /m);
-  assert.ok(seedText(result).endsWith('  again: npm run seeds -- --only 7'));
+  assert.match(formatSeedResult(result), /^ {2}WRONG invariant 2 \(no guest stops unless its policy allows it\): /m);
+  assert.ok(formatSeedResult(result).endsWith('  again: npm run seeds -- --only 7'));
 });
 
 test('a seed that was saved as a scenario must be replayed to the same log', async () => {
   const { rehearsal } = await runSeed(8, runProxrollAgent);
-  const replayed = await runScenario(parseScenario(savedSeed(8), 'seed-8.yaml'), runProxrollAgent);
+  const replayed = await runScenario(parseScenario(serializeSeedAsScenario(8), 'seed-8.yaml'), runProxrollAgent);
   assert.deepEqual(replayed.log, rehearsal.log);
 });
 

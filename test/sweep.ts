@@ -6,18 +6,28 @@
  * `--share I/N` runs only every Nth point, in this process.
  */
 import { availableParallelism } from 'node:os';
-import { sweepFaults } from './sweep-places.ts';
-import { inShares, isOfShare, readShare } from './in-shares.ts';
-import { endingText, failureText, hasLog, momentsOf, placesOf, readSwept, sampleOf, strikeAt, sweptNames } from './swept.ts';
-import { ifStarted, NotRun, wordsOf } from './tool-words.ts';
-import type { Share } from './in-shares.ts';
-import type { Struck, Swept } from './swept.ts';
+import { sweepFaults } from './sweep-faults.ts';
+import { runInParallelProcesses, isInWorkShare, parseWorkShare } from './work-shares.ts';
+import {
+  formatScenarioEnding,
+  formatSweepFailure,
+  hasGoldenLog,
+  sampleFaultTimesFromLog,
+  listFaultInjectionPoints,
+  readSweepScenario,
+  sampleEvenly,
+  runWithFaultAt,
+  listSweepScenarioNames,
+} from './sweep-scenarios.ts';
+import { runIfEntryPoint, ToolUsageError, parseToolArgs } from './tool-cli.ts';
+import type { WorkShare } from './work-shares.ts';
+import type { FaultInjectionTarget, SweepScenario } from './sweep-scenarios.ts';
 
 const usage = `usage: npm run sweep -- [NAME...] [--fault TITLE]... [--at N] [--every-call] [--sample N [--seed S]] [--share I/N]
 faults: ${sweepFaults.map(({ title }) => title).join('; ')}
 `;
 
-interface Asked {
+interface SweepOptions {
   readonly names: readonly string[];
   readonly faults: readonly string[] | undefined;
   /** The number of the call or write at which to inject the fault, counted from 1. */
@@ -26,13 +36,13 @@ interface Asked {
   /** The number of points to sample per scenario. `seed` determines which ones. */
   readonly sample: number | undefined;
   readonly seed: number;
-  readonly share: Share;
+  readonly share: WorkShare;
   /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
 }
 
-function read(args: readonly string[]): Asked {
-  const { values, positionals } = wordsOf(
+function parseOptions(args: readonly string[]): SweepOptions {
+  const { values, positionals } = parseToolArgs(
     args,
     {
       allowPositionals: true,
@@ -47,15 +57,16 @@ function read(args: readonly string[]): Asked {
     },
     usage,
   );
-  const names = sweptNames();
+  const names = listSweepScenarioNames();
   const unknown = positionals.filter((name) => !names.includes(name));
   const unknownFaults = (values.fault ?? []).filter((one) => sweepFaults.every(({ title }) => title !== one));
   const invalidNumbers = (['at', 'sample', 'seed'] as const).filter((word) => !/^[1-9]\d*$/.test(values[word] ?? '1'));
-  const share = readShare(values.share);
-  if (unknown.length > 0) throw new NotRun(`there is no scenario ${unknown.join(', ')}\n`);
-  if (unknownFaults.length > 0) throw new NotRun(`there is no fault '${unknownFaults.join("', '")}'\n${usage}`);
-  if (invalidNumbers.length > 0) throw new NotRun(`--${invalidNumbers.join(', --')}: it must be a whole number from 1 on\n${usage}`);
-  if (share === undefined) throw new NotRun(`--share takes I/N, with I from 1 to N\n${usage}`);
+  const share = parseWorkShare(values.share);
+  if (unknown.length > 0) throw new ToolUsageError(`there is no scenario ${unknown.join(', ')}\n`);
+  if (unknownFaults.length > 0) throw new ToolUsageError(`there is no fault '${unknownFaults.join("', '")}'\n${usage}`);
+  if (invalidNumbers.length > 0)
+    throw new ToolUsageError(`--${invalidNumbers.join(', --')}: it must be a whole number from 1 on\n${usage}`);
+  if (share === undefined) throw new ToolUsageError(`--share takes I/N, with I from 1 to N\n${usage}`);
   const number = (text: string | undefined) => (text === undefined ? undefined : Number(text));
   return {
     names: positionals.length === 0 ? names : positionals,
@@ -70,7 +81,7 @@ function read(args: readonly string[]): Asked {
 }
 
 /** The results of one share of a scenario's injection points. */
-interface Part {
+interface ScenarioSummary {
   readonly name: string;
   readonly places: number;
   readonly wrong: number;
@@ -79,30 +90,30 @@ interface Part {
   readonly pauses: Readonly<Record<string, number>>;
 }
 
-export async function sweep(args: readonly string[]): Promise<0 | 1> {
-  const options = read(args);
+export async function runSweepCli(args: readonly string[]): Promise<0 | 1> {
+  const options = parseOptions(args);
   if (process.send !== undefined) {
     await sweepAll(options, process.send.bind(process));
     return 0;
   }
   const startedMs = performance.now();
-  const parts = new Map<string, Part[]>();
+  const parts = new Map<string, ScenarioSummary[]>();
   // `--at` prints a whole log, so it runs in a single process.
   const shares = options.at === undefined && !options.isShare ? availableParallelism() : 1;
-  const all: Part[] = [];
-  const add = (part: Part): void => {
+  const all: ScenarioSummary[] = [];
+  const add = (part: ScenarioSummary): void => {
     const received = [...(parts.get(part.name) ?? []), part];
     parts.set(part.name, received);
     if (received.length < shares) return;
-    const sum = received.reduce(together);
+    const sum = received.reduce(mergeSummaries);
     all.push(sum);
-    if (options.at === undefined || sum.places > 0) process.stdout.write(sumText(sum));
+    if (options.at === undefined || sum.places > 0) process.stdout.write(formatSummary(sum));
   };
-  if (shares > 1) await inShares(import.meta.url, args, shares, add);
+  if (shares > 1) await runInParallelProcesses(import.meta.url, args, shares, add);
   else await sweepAll(options, add);
   const runs = all.reduce((sum, { places }) => sum + places, 0);
   if (options.at !== undefined && runs === 0)
-    throw new NotRun(
+    throw new ToolUsageError(
       `there is no place ${options.at} to strike at: the run makes fewer calls or writes, or has nothing there that the fault harms; without --at all places are struck\n`,
     );
   const failed = all.reduce((sum, { wrong }) => sum + wrong, 0);
@@ -110,47 +121,48 @@ export async function sweep(args: readonly string[]): Promise<0 | 1> {
   return failed === 0 ? 0 : 1;
 }
 
-function together(a: Part, b: Part): Part {
+function mergeSummaries(a: ScenarioSummary, b: ScenarioSummary): ScenarioSummary {
   const pauses = { ...a.pauses };
   for (const [text, count] of Object.entries(b.pauses)) pauses[text] = (pauses[text] ?? 0) + count;
   return { ...a, places: a.places + b.places, wrong: a.wrong + b.wrong, seconds: Math.max(a.seconds, b.seconds), pauses };
 }
 
-function sumText({ name, places, wrong, seconds, pauses }: Part): string {
+function formatSummary({ name, places, wrong, seconds, pauses }: ScenarioSummary): string {
   const lines = Object.entries(pauses).map(([text, count]) => `      ${count} times ${text}\n`);
   return `${wrong === 0 ? 'ok   ' : 'WRONG'} ${name}: ${places} places, ${wrong} wrong, ${seconds.toFixed(1)} s\n${lines.join('')}`;
 }
 
 /** Runs the injection points of this share, prints the failures, and passes each scenario's results to `report`. */
-async function sweepAll(options: Asked, report: (part: Part) => unknown): Promise<void> {
+async function sweepAll(options: SweepOptions, report: (part: ScenarioSummary) => unknown): Promise<void> {
   const known = options.everyCall || options.at !== undefined ? undefined : new Set<string>();
   let nextIndex = 0;
   for (const name of options.names) {
     const beganMs = performance.now();
-    const places = (await wanted(readSwept(name), known, options)).filter(() => isOfShare(nextIndex++, options.share));
+    const places = (await selectTargets(readSweepScenario(name), known, options)).filter(() => isInWorkShare(nextIndex++, options.share));
     const pauses: Record<string, number> = {};
     let wrong = 0;
     for (const place of places) {
-      const result = await strikeAt(place);
-      for (const text of result.rehearsal.earlierEndings.map(endingText)) pauses[text] = (pauses[text] ?? 0) + 1;
+      const result = await runWithFaultAt(place);
+      for (const text of result.rehearsal.earlierEndings.map(formatScenarioEnding)) pauses[text] = (pauses[text] ?? 0) + 1;
       if (options.at !== undefined && places.length === 1) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
       if (result.wrong.length === 0) continue;
       wrong++;
-      process.stdout.write(`${failureText(place, result)}\n`);
+      process.stdout.write(`${formatSweepFailure(place, result)}\n`);
     }
     report({ name, places: places.length, wrong, seconds: (performance.now() - beganMs) / 1000, pauses });
   }
 }
 
-async function wanted(
-  swept: Swept,
+async function selectTargets(
+  swept: SweepScenario,
   known: Set<string> | undefined,
-  { faults = sweepFaults.map(({ title }) => title), at, sample, seed }: Asked,
-): Promise<readonly Struck[]> {
-  if (sample !== undefined && known !== undefined && hasLog(swept)) return momentsOf(swept, known, { size: sample, seed, faults });
-  const places = await placesOf(swept, known);
+  { faults = sweepFaults.map(({ title }) => title), at, sample, seed }: SweepOptions,
+): Promise<readonly FaultInjectionTarget[]> {
+  if (sample !== undefined && known !== undefined && hasGoldenLog(swept))
+    return sampleFaultTimesFromLog(swept, known, { size: sample, seed, faults });
+  const places = await listFaultInjectionPoints(swept, known);
   const selected = places.filter(({ fault, count }) => faults.includes(fault.title) && (at === undefined || at === count));
-  return sample === undefined ? selected : sampleOf(selected, sample, seed);
+  return sample === undefined ? selected : sampleEvenly(selected, sample, seed);
 }
 
-await ifStarted(import.meta.url, sweep);
+await runIfEntryPoint(import.meta.url, runSweepCli);

@@ -14,16 +14,16 @@ interface Source {
   readonly imports: readonly string[];
 }
 
-function sourcesIn(folder: string): readonly Source[] {
+function readSources(folder: string): readonly Source[] {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
-    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : sourcesIn(path);
-    return entry.name.endsWith('.ts') && !entry.name.startsWith('.') ? [sourceOf(path)] : [];
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : readSources(path);
+    return entry.name.endsWith('.ts') && !entry.name.startsWith('.') ? [readSource(path)] : [];
   });
 }
 
-function sourceOf(path: string): Source {
+function readSource(path: string): Source {
   const text = withoutComments(readFileSync(join(root, path), 'utf8'));
   const specifiers = [...text.matchAll(/\b(?:from|import)\s*\(?\s*'(\.[^']+)'/g)].map((match) => match[1] ?? '');
   return { path, text, imports: specifiers.map((specifier) => relative(root, join(root, dirname(path), specifier))) };
@@ -34,15 +34,15 @@ function withoutComments(text: string): string {
   return text.replaceAll(/\/\*[^]*?\*\//g, '').replaceAll(/(^|[\s;{}(),])\/\/.*$/gm, '$1');
 }
 
-const sources = ['src', 'sim'].flatMap(sourcesIn);
-const outside = ['test', 'lab', 'bench', 'docs'].flatMap(sourcesIn);
+const sources = ['src', 'sim'].flatMap(readSources);
+const outside = ['test', 'lab', 'bench', 'docs'].flatMap(readSources);
 
 const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
 const runState = 'src/engine/journal/run-state.ts';
 
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
-const maySee: Readonly<Record<string, readonly string[]>> = {
+const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
   'src/ports/': ['src/model/'],
   'src/config/': ['src/model/'],
@@ -64,7 +64,7 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   'sim/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/cli/interfaces.ts'],
 };
 
-for (const [folder, others] of Object.entries(maySee))
+for (const [folder, others] of Object.entries(allowedImports))
   test(`${folder} must import only itself${others.length === 0 ? '' : ` and ${others.join(', ')}`}`, () => {
     const allowed = [folder, ...others];
     const wrong = sources
@@ -96,7 +96,7 @@ test('what every Debian machine needs must not know Proxmox VE, and nodes must k
 /** The shared folders are only for code that more than one stage needs. */
 test('what only one stage uses must lie in its folder', () => {
   const readers = new Map<string, Set<string>>();
-  for (const { path, imports } of sourcesIn('src'))
+  for (const { path, imports } of readSources('src'))
     for (const other of imports) {
       const seen = readers.get(other) ?? new Set();
       readers.set(other, seen.add(/^src\/stages\/[^/]+\//.exec(path)?.[0] ?? 'elsewhere'));
@@ -108,7 +108,7 @@ test('what only one stage uses must lie in its folder', () => {
 });
 
 test('the clients of a stage must lead to nothing but itself and what the clients may see', () => {
-  const product = new Map(sourcesIn('src').map((source) => [source.path, source]));
+  const product = new Map(readSources('src').map((source) => [source.path, source]));
   const reached = (path: string, seen = new Set<string>()): ReadonlySet<string> => {
     for (const other of product.get(path)?.imports ?? []) if (!seen.has(other)) reached(other, seen.add(other));
     return seen;
@@ -116,7 +116,7 @@ test('the clients of a stage must lead to nothing but itself and what the client
   const wrong = [...product.keys()].flatMap((path) => {
     const stage = /^(src\/stages\/[^/]+\/)clients\//.exec(path)?.[1];
     if (stage === undefined) return [];
-    const allowed = [stage, 'src/clients/', ...(maySee['src/clients/'] ?? [])];
+    const allowed = [stage, 'src/clients/', ...(allowedImports['src/clients/'] ?? [])];
     return [...reached(path)]
       .filter((other) => !allowed.some((start) => other.startsWith(start)))
       .map((other) => `${path} leads to ${other}`);
@@ -129,7 +129,7 @@ test('each folder of the nodes must know only those that come before it', () => 
     (name) => `src/stages/pve/${name}/`,
   );
   const floor = (path: string) => folders.findIndex((folder) => path.startsWith(folder));
-  const nodes = sourcesIn('src/stages/pve').filter(({ path }) => path !== 'src/stages/pve/stage.ts');
+  const nodes = readSources('src/stages/pve').filter(({ path }) => path !== 'src/stages/pve/stage.ts');
   const wrong = nodes.flatMap(({ path, imports }) =>
     imports.filter((other) => floor(other) > floor(path)).map((other) => `${path} imports ${other}`),
   );
@@ -142,7 +142,7 @@ test('each folder of the nodes must know only those that come before it', () => 
 
 for (const folder of ['sim', 'src/web', 'src/report', 'src/notifications', 'src/metrics', 'src/logging'])
   test(`${folder} has no import cycles`, () => {
-    const left = new Map(sourcesIn(folder).map(({ path, imports }) => [path, imports.filter((other) => other.startsWith(`${folder}/`))]));
+    const left = new Map(readSources(folder).map(({ path, imports }) => [path, imports.filter((other) => other.startsWith(`${folder}/`))]));
     for (let before = 0; before !== left.size;) {
       before = left.size;
       for (const [path, imports] of left) if (imports.every((other) => !left.has(other))) left.delete(path);
@@ -151,20 +151,20 @@ for (const folder of ['sim', 'src/web', 'src/report', 'src/notifications', 'src/
   });
 
 test('every folder of src must have a rule', () => {
-  const folders = new Set(sourcesIn('src').map((source) => source.path.split('/').slice(0, 2).join('/')));
+  const folders = new Set(readSources('src').map((source) => source.path.split('/').slice(0, 2).join('/')));
   assert.deepEqual(
-    [...folders].filter((folder) => !(`${folder}/` in maySee) && !composing.has(folder)),
+    [...folders].filter((folder) => !(`${folder}/` in allowedImports) && !entryPoints.has(folder)),
     [],
   );
 });
 
 /** These entry points wire the program to the real adapters. */
-const composing: ReadonlySet<string> = new Set(['src/main.ts', 'src/connect.ts', 'src/page-main.ts']);
+const entryPoints: ReadonlySet<string> = new Set(['src/main.ts', 'src/connect.ts', 'src/page-main.ts']);
 
 test('only main.ts and connect.ts must know the real adapters', () => {
   const wrong = sources.filter(
     ({ path, imports }) =>
-      !composing.has(path) && !path.startsWith('src/adapters/') && imports.some((other) => other.startsWith('src/adapters/')),
+      !entryPoints.has(path) && !path.startsWith('src/adapters/') && imports.some((other) => other.startsWith('src/adapters/')),
   );
   assert.deepEqual(
     wrong.map(({ path }) => path),
@@ -180,7 +180,7 @@ test('every import must lead to a file', () => {
 });
 
 /** Only these files may access the clock, randomness and the process environment. */
-const edges: readonly RegExp[] = [
+const ambientAccessFiles: readonly RegExp[] = [
   /^src\/(main|page-main|connect)\.ts$/,
   /^src\/adapters\//,
   /^sim\/runtime\/virtual-clock\.ts$/,
@@ -206,7 +206,7 @@ const ambient: readonly [name: string, pattern: RegExp][] = [
 for (const [name, pattern] of ambient)
   test(`only main.ts, the adapters and the simulated clock must use ${name}`, () => {
     const wrong = sources.filter(
-      ({ path, text }) => !edges.some((edge) => edge.test(path)) && pattern.test(withoutSimulatedProcess(path, text)),
+      ({ path, text }) => !ambientAccessFiles.some((edge) => edge.test(path)) && pattern.test(withoutSimulatedProcess(path, text)),
     );
     assert.deepEqual(
       wrong.map(({ path }) => path),

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { golden } from './golden.ts';
-import { planted } from './planted.ts';
-import { seeds } from './seeds.ts';
-import { sweep } from './sweep.ts';
-import { NotRun } from './tool-words.ts';
+import { runGoldenLogCli } from './golden.ts';
+import { runPlantedBugsCli } from './planted.ts';
+import { runSeedsCli } from './seeds.ts';
+import { runSweepCli } from './sweep.ts';
+import { ToolUsageError } from './tool-cli.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-const tools = { golden, sweep, seeds, planted } as const;
+const tools = { golden: runGoldenLogCli, sweep: runSweepCli, seeds: runSeedsCli, planted: runPlantedBugsCli } as const;
 
 const refused: readonly (readonly [tool: keyof typeof tools, words: readonly string[], says: RegExp])[] = [
   ['golden', ['no-such-scenario'], /^there is no scenario no-such-scenario; usage: npm run golden/],
@@ -37,7 +37,7 @@ const refused: readonly (readonly [tool: keyof typeof tools, words: readonly str
 for (const [tool, words, says] of refused)
   test(`'npm run ${tool} -- ${words.join(' ')}' must be refused by name, and nothing be run`, async () => {
     await assert.rejects(tools[tool](words), (refusal) => {
-      assert.ok(refusal instanceof NotRun, String(refusal));
+      assert.ok(refusal instanceof ToolUsageError, String(refusal));
       assert.equal(refusal.exitCode, 2);
       assert.match(refusal.message, says);
       return true;
@@ -61,7 +61,7 @@ test('a tool that is started with words that make no sense must say so on its st
 for (const tool of ['sweep', 'seeds'] as const)
   test(`'npm run ${tool} -- --help' must say how it is called`, async () => {
     await assert.rejects(tools[tool](['--help']), (asked) => {
-      assert.ok(asked instanceof NotRun, String(asked));
+      assert.ok(asked instanceof ToolUsageError, String(asked));
       assert.equal(asked.exitCode, 0);
       assert.match(asked.message, new RegExp(`^usage: npm run ${tool} -- `));
       return true;

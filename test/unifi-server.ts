@@ -6,9 +6,9 @@ import type { SimUnifiController } from '../sim/services/unifi-controller.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
 import type { UnifiControllerSpec } from '../sim/world/spec.ts';
 import { World } from '../sim/world/world.ts';
-import { selfSigned } from './certificate.ts';
+import { createSelfSignedCertificate } from './certificate.ts';
 
-export interface Served {
+export interface ControllerServer {
   readonly port: number;
   /** The number of requests for each path. */
   readonly asked: ReadonlyMap<string, number>;
@@ -19,12 +19,12 @@ export interface Served {
  * @param controller Returns the controller to use. It is called for each request.
  * @param answers Responses that override the controller's, by path.
  */
-export async function serveController(
+export async function startControllerHttpsServer(
   controller: () => SimUnifiController | undefined,
   address = '127.0.0.1',
   answers: Readonly<Record<string, HttpResponse>> = {},
-): Promise<Served> {
-  const { key, cert } = selfSigned(['unifi']);
+): Promise<ControllerServer> {
+  const { key, cert } = createSelfSignedCertificate(['unifi']);
   const asked = new Map<string, number>();
   const server = createServer({ key, cert }, (request, response) => {
     const chunks: Buffer[] = [];
@@ -55,7 +55,7 @@ export async function serveController(
   };
 }
 
-export interface UnifiServer extends Served {
+export interface UnifiServer extends ControllerServer {
   readonly origin: string;
   /** Invalidates all sessions. */
   readonly forget: () => void;
@@ -69,9 +69,12 @@ const timers = {
   },
 };
 
-export async function unifiServer(spec: UnifiControllerSpec, answers: Readonly<Record<string, HttpResponse>> = {}): Promise<UnifiServer> {
+export async function startFakeUnifiServer(
+  spec: UnifiControllerSpec,
+  answers: Readonly<Record<string, HttpResponse>> = {},
+): Promise<UnifiServer> {
   const made = () => new World({ nodes: { pve1: {} }, controllers: { '127.0.0.1': spec } }, timers, new SeededRandom(Date.now()));
   let [controller] = made().controllers;
-  const served = await serveController(() => controller, '127.0.0.1', answers);
+  const served = await startControllerHttpsServer(() => controller, '127.0.0.1', answers);
   return { ...served, origin: `https://127.0.0.1:${served.port}`, forget: () => ([controller] = made().controllers) };
 }

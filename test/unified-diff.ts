@@ -1,6 +1,6 @@
 /** Formats the difference between two texts as a unified diff with three lines of context. */
 
-const around = 3;
+const contextLines = 3;
 
 interface Line {
   readonly mark: ' ' | '-' | '+';
@@ -14,19 +14,21 @@ interface Line {
  * Returns the hunks without a file header, or an empty string if the texts are equivalent.
  * @param normalize Returns the part of a line to compare. Lines that differ only elsewhere are shown in their new form.
  */
-export function unifiedDiff(before: string, after: string, normalize: (line: string) => string = (line) => line): string {
-  const lines = compared(before.split('\n'), after.split('\n'), normalize);
-  const near = lines.map((_line, at) => lines.slice(Math.max(0, at - around), at + around + 1).some(({ mark }) => mark !== ' '));
+export function formatUnifiedDiff(before: string, after: string, normalize: (line: string) => string = (line) => line): string {
+  const lines = alignLines(before.split('\n'), after.split('\n'), normalize);
+  const near = lines.map((_line, at) =>
+    lines.slice(Math.max(0, at - contextLines), at + contextLines + 1).some(({ mark }) => mark !== ' '),
+  );
   const hunks: Line[][] = [];
   lines.forEach((line, at) => {
     if (!near[at]) return;
     if (near[at - 1] !== true) hunks.push([]);
     hunks.at(-1)?.push(line);
   });
-  return hunks.map(hunkText).join('\n');
+  return hunks.map(formatHunk).join('\n');
 }
 
-function hunkText(hunk: readonly Line[]): string {
+function formatHunk(hunk: readonly Line[]): string {
   const first = hunk[0];
   const count = (mark: '-' | '+') => hunk.filter((line) => line.mark === ' ' || line.mark === mark).length;
   const head = `@@ -${first?.before ?? 1},${count('-')} +${first?.after ?? 1},${count('+')} @@`;
@@ -34,8 +36,8 @@ function hunkText(hunk: readonly Line[]): string {
 }
 
 /** Aligns the lines by their longest common subsequence. */
-function compared(before: readonly string[], after: readonly string[], normalize: (line: string) => string): Line[] {
-  const lengths = commonLengths(before.map(normalize), after.map(normalize));
+function alignLines(before: readonly string[], after: readonly string[], normalize: (line: string) => string): Line[] {
+  const lengths = computeCommonLengths(before.map(normalize), after.map(normalize));
   const lines: Line[] = [];
   let at = 0;
   let to = 0;
@@ -59,7 +61,7 @@ function compared(before: readonly string[], after: readonly string[], normalize
 }
 
 /** Returns the length of the longest common subsequence for each pair of start positions. */
-function commonLengths(before: readonly string[], after: readonly string[]): number[][] {
+function computeCommonLengths(before: readonly string[], after: readonly string[]): number[][] {
   const lengths: number[][] = Array.from({ length: before.length + 1 }, () => new Array<number>(after.length + 1).fill(0));
   for (let at = before.length - 1; at >= 0; at--)
     for (let to = after.length - 1; to >= 0; to--) {

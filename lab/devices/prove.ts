@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { simulatedUnifiKey, type SimUnifiController } from '../../sim/services/unifi-controller.ts';
 import type { UnifiControllerSpec, UnifiDeviceSpec } from '../../sim/world/spec.ts';
 import type { World } from '../../sim/world/world.ts';
-import { deviceFingerprint, serveDevice, type ServedDevice } from '../../test/device-ssh.ts';
-import { serveController } from '../../test/unifi-server.ts';
+import { getDeviceHostKeyFingerprint, startDeviceSshServer, type DeviceSshServer } from '../../test/device-ssh-server.ts';
+import { startControllerHttpsServer } from '../../test/unifi-server.ts';
 import { LabCluster, type LabNode } from '../cluster/lab-cluster.ts';
 import { installProxroll } from '../operator/install.ts';
 import { addSwitchAddress, getMacAddress, setLinkState, switchAddress } from '../hosts/network.ts';
@@ -63,7 +63,7 @@ export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: LabReq
   controller.macOf = ({ name }, link) => getMacAddress(cluster.node(name).index, link);
   // Corosync of the hosts sees for itself what is cut.
   controller.cut = () => undefined;
-  const served = await serveController(() => controller, switchAddress);
+  const served = await startControllerHttpsServer(() => controller, switchAddress);
   await installProxroll(cluster, { deb });
   const doors = await startDeviceSshServers(controller);
   const root = cluster.node('pve1').host.root;
@@ -153,14 +153,14 @@ ${named.join('\n')}
 }
 
 /** A real ssh server for each device that does not listen to its controller. */
-async function startDeviceSshServers(controller: SimUnifiController): Promise<readonly ServedDevice[]> {
+async function startDeviceSshServers(controller: SimUnifiController): Promise<readonly DeviceSshServer[]> {
   const addresses = new Map(await Promise.all(sshOnlyDevices.map(async (one, at) => [one, await addSwitchAddress(at + 1)] as const)));
   const { addressOf } = controller;
   controller.addressOf = (one) => addresses.get(one) ?? addressOf(one);
-  controller.hostKey = deviceFingerprint();
+  controller.hostKey = getDeviceHostKeyFingerprint();
   return Promise.all(
     [...addresses.values()].map((address) =>
-      serveDevice({
+      startDeviceSshServer({
         address,
         port: 22,
         user: 'ubnt',

@@ -1,6 +1,6 @@
 /** The guest agents of VMs: what they keep of a program, how `qm` tells it, and their sockets on the node that has the VM. */
 import { join } from 'node:path';
-import { serveAgent, type Ended } from '../../test/guest-agent-server.ts';
+import { startGuestAgentServer, type GuestExecResult } from '../../test/guest-agent-server.ts';
 import type { Server } from 'node:net';
 import type { World } from '../../sim/world/world.ts';
 import type { CommandCaller } from '../cluster/command-socket.ts';
@@ -15,7 +15,7 @@ export async function runThroughGuestAgent(
   system: GuestOperatingSystem,
   argv: readonly string[],
   { stdin, killed }: Omit<CommandCaller, 'print'>,
-): Promise<Ended | undefined> {
+): Promise<GuestExecResult | undefined> {
   const kept = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const bytes = { stdout: 0, stderr: 0 };
   const exitCode = await system.run(argv, {
@@ -33,7 +33,7 @@ export async function runThroughGuestAgent(
 }
 
 /** As recorded: `test/recorded/pve-9.2-guests/qm-guest-exec-*.txt`. qm takes each byte that a program printed for a character. */
-export function formatQmGuestExecOutput({ exitCode, stdout, stderr, isCut = false }: Ended): string {
+export function formatQmGuestExecOutput({ exitCode, stdout, stderr, isCut = false }: GuestExecResult): string {
   const told = (name: string, printed: string | Buffer) =>
     printed.length === 0 ? {} : { [`${name}-data`]: Buffer.from(printed).toString('latin1'), [`${name}-truncated`]: isCut ? 1 : 0 };
   const said = { ...told('err', stderr), exitcode: exitCode, exited: 1, ...told('out', stdout) };
@@ -54,7 +54,7 @@ export async function serveGuestAgentSockets(
     const next = async () => {
       (await before)?.close();
       if (node === undefined || system?.guest.configLines['agent'] === undefined) return undefined;
-      return serveAgent(join(cluster.agents, node, `${vmid}.qga`), {
+      return startGuestAgentServer(join(cluster.agents, node, `${vmid}.qga`), {
         answers: () => system.isReady,
         run: async (argv, stdin = '') => {
           const ended = await runThroughGuestAgent(system, argv, { stdin, killed: new AbortController().signal });

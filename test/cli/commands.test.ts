@@ -9,7 +9,7 @@ import { formatHoldFile, isHoldActive } from '../../src/model/cluster/hold.ts';
 import { applyJournalEntry, type RunState } from '../../src/engine/journal/run-state.ts';
 import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { snapshot } from '../builders.ts';
+import { clusterState } from '../builders.ts';
 import { runFakeCli } from './fake-environment.ts';
 
 const blocker: Finding = {
@@ -27,11 +27,11 @@ const finished = toRunState(untilFinished);
 const running = toRunState(untilReboot);
 
 function checking(...findings: readonly Finding[]): Partial<CliActions> {
-  return { ...stored(undefined), check: () => Promise.resolve({ snapshot: snapshot(), findings, plan }) };
+  return { ...stored(undefined), check: () => Promise.resolve({ snapshot: clusterState(), findings, plan }) };
 }
 
 function planning(...findings: readonly Finding[]): Partial<CliActions> {
-  return { readRuns: () => Promise.resolve([]), plan: () => Promise.resolve({ snapshot: snapshot(), findings, plan }) };
+  return { readRuns: () => Promise.resolve([]), plan: () => Promise.resolve({ snapshot: clusterState(), findings, plan }) };
 }
 
 function stored(state: RunState | undefined, carried = false): Partial<CliActions> {
@@ -175,7 +175,7 @@ test('plan diff must name by node what is only in one of two plans, kept, in a f
   const { exit, out } = await runFakeCli(['plan', 'diff', digest, 'now'], {
     actions: {
       readSavedPlan: () => Promise.resolve(plan),
-      plan: () => Promise.resolve({ snapshot: snapshot(), findings: [], plan: otherPlan }),
+      plan: () => Promise.resolve({ snapshot: clusterState(), findings: [], plan: otherPlan }),
     },
   });
   assert.equal(exit, 0);
@@ -342,7 +342,7 @@ for (const answer of ['', 'n', 'yeah', undefined])
 
 test('run must not ask where nothing is to be done', async () => {
   const idle = { ...plan, tracks: [] };
-  const actions = { ...planning(), plan: () => Promise.resolve({ snapshot: snapshot(), findings: [], plan: idle }) };
+  const actions = { ...planning(), plan: () => Promise.resolve({ snapshot: clusterState(), findings: [], plan: idle }) };
   const { exit, err, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions });
   assert.deepEqual({ exit, err, asked }, { exit: 0, err: 'Nothing was started.\n', asked: ['readRuns', 'plan {"nodes":[]}'] });
 });

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { homeLabWorld, singleNodeWorld, twoNodeWorld } from '../../sim/world/presets.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
-import { without } from '../installed.ts';
-import { Screen } from '../screen.ts';
+import { skipUnlessInstalled } from '../required-programs.ts';
+import { TmuxTerminal } from '../tmux-terminal.ts';
 import { SimulatedProgram, type InteractiveTerminal } from './simulated-program.ts';
 
 const config = '# Mine.\nwindows: []';
@@ -134,9 +134,9 @@ for (const [world, shown] of [
 ] as const)
   test(
     `from check to a finished run nothing must be typed in a real terminal but answers: ${world}`,
-    { skip: without('tmux') },
+    { skip: skipUnlessInstalled('tmux') },
     async () => {
-      const screen = new Screen();
+      const screen = new TmuxTerminal();
       const program = fileURLToPath(new URL('first-run-here.ts', import.meta.url));
       await screen.runs(100, 50, `'${process.execPath}' --import ./test/plain.mjs '${program}' ${world}`);
       try {

@@ -24,7 +24,7 @@ import { createRedactor, redactLikelySecrets } from '../../src/model/text/redact
 import { compareVersions } from '../../src/model/packages/version.ts';
 import { normalizeFileReadAsUtf8 } from '../../src/model/text/encoding.ts';
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
-import { recordings, type Recording } from '../recorded.ts';
+import { readRecordings, type CommandRecording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
 import { said, source } from './command-results.ts';
 
@@ -132,7 +132,7 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   writtenThroughCommand: normalizeFileReadAsUtf8,
 };
 
-const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup'].flatMap(recordings);
+const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup'].flatMap(readRecordings);
 
 /** This sample contains error messages of real programs, and some secrets. */
 const words = `E: Repository 'http://a/debian trixie InRelease' changed its 'Suite' value from 'stable' to 'oldstable'
@@ -151,7 +151,7 @@ reason: disks`;
 
 /** Returns the recorded output of the most similar command. */
 function goodAnswer({ command: { argv } }: Query<unknown>): string {
-  const alike = ({ command }: Recording) => argv.filter((word) => command.split(' ').includes(word)).length;
+  const alike = ({ command }: CommandRecording) => argv.filter((word) => command.split(' ').includes(word)).length;
   const [best] = known.filter(({ command }) => command.startsWith(`${argv[0]} `)).sort((one, other) => alike(other) - alike(one));
   return best?.stdout.slice(0, 20_000) || words;
 }

@@ -8,7 +8,7 @@ import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
 import type { Query } from '../../src/clients/core/query.ts';
 import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
 import { upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';
-import { recording } from '../recorded.ts';
+import { readRecording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
 import { assertUnparsable, parsed } from './command-results.ts';
 
@@ -115,7 +115,7 @@ const cut: readonly (readonly [query: Query<unknown>, version: string, name: str
 ];
 for (const [query, version, name] of cut)
   test(`${name}, cut short wherever, is refused and never read as less`, () => {
-    const whole = recording(version, name).stdout.trimEnd();
+    const whole = readRecording(version, name).stdout.trimEnd();
     const expected = query.parse({ exitCode: 0, stdout: whole, stderr: '', tookMs: 0 }, 'pve2');
     // Cutting at every position would be slow for large outputs. These steps hit every line and most fields.
     for (let end = 0; end < whole.length; end += Math.max(1, Math.floor(whole.length / 300))) {

@@ -21,7 +21,7 @@ import { pveVersionQuery } from '../../src/clients/linux/host.ts';
 import { textQuery, type Query } from '../../src/clients/core/query.ts';
 import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
 import type { Argv } from '../../src/ports/shell.ts';
-import { recordings, answerOf, type Recording } from '../recorded.ts';
+import { readRecordings, toCommandResult, type CommandRecording } from '../recorded.ts';
 
 const guestConfig = (kind: 'qemu' | 'lxc') => textQuery(clusterMembersQuery.command, (text) => parseGuestConfig(kind, text.split('\n')));
 const accepted = textQuery(clusterMembersQuery.command, (text) => text);
@@ -78,31 +78,32 @@ const failures = new Set([
   'qm-config-unknown.txt',
 ]);
 
-function readerOf(recording: Recording): Query<unknown> {
+function readerOf(recording: CommandRecording): Query<unknown> {
   const found = readers.find(([command]) => command.test(recording.command));
   assert.ok(found, `no client reads ${recording.command}`);
   return found[1];
 }
 
 for (const version of ['pve-9.2', 'debian-12'])
-  for (const recording of recordings(version)) {
+  for (const recording of readRecordings(version)) {
     const query = readerOf(recording);
     // A standalone node is never queried for quorum. The recording only shows what it would print.
     if (failures.has(recording.name) || recording.name === 'pvecm-status-no-cluster.txt')
       test(`${version}/${recording.name} is a failure that names node and exit code`, () =>
         assert.throws(
-          () => query.parse(answerOf(recording), recording.node),
+          () => query.parse(toCommandResult(recording), recording.node),
           (error: unknown) =>
             error instanceof Error &&
             error.message.includes(recording.node) &&
             (error instanceof CommandFailedError || recording.stdout === ''),
         ));
     else
-      test(`${version}/${recording.name} can be read`, () => assert.notEqual(query.parse(answerOf(recording), recording.node), undefined));
+      test(`${version}/${recording.name} can be read`, () =>
+        assert.notEqual(query.parse(toCommandResult(recording), recording.node), undefined));
   }
 
 /** No client runs the remaining recorded commands, or only their exit code is used. */
-for (const recording of recordings('pve-9.2-unread')) {
+for (const recording of readRecordings('pve-9.2-unread')) {
   const { name, command, node, exitCode, stdout, stderr } = recording;
   const json = / --output-format json$/.test(command) && /^[[{"]/.test(stdout);
   const query = textQuery(readOnlyCommand(1_000, ...(command.split(' ') as unknown as Argv)), (text, source) =>
@@ -110,11 +111,11 @@ for (const recording of recordings('pve-9.2-unread')) {
   );
   if (exitCode === 0)
     test(`pve-9.2-unread/${name} is an answer${json ? ' in JSON' : ''}`, () =>
-      assert.notEqual(query.parse(answerOf(recording), node), undefined));
+      assert.notEqual(query.parse(toCommandResult(recording), node), undefined));
   else
     test(`pve-9.2-unread/${name} is a failure that names node and exit code, and says why in the command's own words`, () =>
       assert.throws(
-        () => query.parse(answerOf(recording), node),
+        () => query.parse(toCommandResult(recording), node),
         ({ message }: Error) =>
           message.startsWith(`${node}: `) &&
           message.includes(`${(stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? ''} (exit code ${exitCode} from `),

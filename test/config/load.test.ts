@@ -6,7 +6,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import { gib } from '../../src/model/text/format.ts';
 import { knownValue } from '../../src/model/query-result.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
-import { config, guest, snapshot } from '../builders.ts';
+import { config, guest, clusterState } from '../builders.ts';
 import { omitLoadedConfigSource } from './without-source.ts';
 
 function problems(text: string): readonly string[] {
@@ -364,7 +364,7 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
   const text = 'excluded_nodes: [pve9]\nlimits:\n  memory_reserve_percent: 90\nguests:\n  by_vmid:\n    999: block\n';
   const loaded = loadConfig(text, '/c.yaml');
   assert.ok('config' in loaded);
-  const seen = snapshot({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
+  const seen = clusterState({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
   const said = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
   assert.deepEqual(
     said.map(({ what }) => what),
@@ -379,7 +379,7 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
 test('tags that contradict each other are told with both lines', () => {
   const loaded = loadConfig('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
   assert.ok('config' in loaded);
-  const said = runPreflightChecks(snapshot({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
+  const said = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(
     said.find((finding) => finding.check === 'guest-policy')?.seen,
     'guests.by_tag.web (/c.yaml:3) is migrate and guests.by_tag.db (/c.yaml:4) is shutdown',

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { renderBashCompletion } from '../../docs/shell-completion.ts';
-import { without } from '../installed.ts';
+import { skipUnlessInstalled } from '../required-programs.ts';
 
 const run = promisify(execFile);
 const folder = fileURLToPath(new URL('../../debian/completions', import.meta.url));
@@ -57,7 +57,7 @@ read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll;
       assert.deepEqual(stdout.split('\n').filter(Boolean).sort(), [...offered].sort());
     }));
 
-test('zsh must load its completion and offer commands, options, runs and nodes', { skip: without('zsh') }, () =>
+test('zsh must load its completion and offer commands, options, runs and nodes', { skip: skipUnlessInstalled('zsh') }, () =>
   onHost(async (root) => {
     const { renderZshCompletion: zshCompletion } = await import('../../docs/shell-completion.ts');
     await writeFile(join(root, '_proxroll'), moved(zshCompletion(), root));
@@ -87,7 +87,7 @@ done`;
   }),
 );
 
-test('the shipped completions must have no error of syntax', { skip: without('zsh') }, async () => {
+test('the shipped completions must have no error of syntax', { skip: skipUnlessInstalled('zsh') }, async () => {
   await run('bash', ['-n', join(folder, 'proxroll')]);
   await run('zsh', ['-n', join(folder, '_proxroll')]);
 });

@@ -8,7 +8,7 @@ import {
   type AdmissionWaitProgress,
 } from '../../src/gates/admission.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
-import { nodeStep, nodeTrack, packagesOf, planOf } from '../plan-builders.ts';
+import { buildNodeStep, buildTestNodePlan, buildPackageSet, buildTestPlan } from '../plan-builders.ts';
 
 const minuteMs = 60_000;
 const timer = { kind: 'timer' } as const;
@@ -18,11 +18,11 @@ const approvedPlans = { ...anyPlan, timer: 'approved-plans' } as const;
 const goOn = { ...approvedPlans, moved_packages: 'go-on' } as const;
 const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as const;
 
-const plan = planOf();
+const plan = buildTestPlan();
 const digest = 'e1ff2239af0f';
 const approval = { digest, plan };
-const otherPackages = planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: ['libold1'] }) })] });
-const withReboot = planOf({ tracks: [nodeTrack({ steps: [nodeStep('upgrade'), nodeStep('reboot')] })] });
+const otherPackages = buildTestPlan({ tracks: [buildTestNodePlan({ set: buildPackageSet({ removals: ['libold1'] }) })] });
+const withReboot = buildTestPlan({ tracks: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
 
 const finding = (check: string, severity: Finding['severity']): Finding => ({ check, severity, subject: '', what: '', seen: '', next: '' });
 const warning = finding('subscription', 'warning');
@@ -54,7 +54,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Adm
 
   'no approval': [{ config: approvedPlans }, 'blocked'],
   'no approval with go-on': [{ config: goOn }, 'blocked'],
-  'no approval and nothing to do': [{ config: approvedPlans, plan: planOf({ tracks: [] }) }, 'admit'],
+  'no approval and nothing to do': [{ config: approvedPlans, plan: buildTestPlan({ tracks: [] }) }, 'admit'],
   'the approved plan': [{ config: approvedPlans, approval }, 'admit'],
   'the approved plan when it is no longer kept': [{ config: approvedPlans, approval: { digest } }, 'admit'],
   'other packages than approved': [{ config: approvedPlans, approval, plan: otherPackages }, 'blocked'],

@@ -5,7 +5,7 @@ import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
-import { config, guest, ha, quorum, snapshot, volume } from '../builders.ts';
+import { config, guest, ha, quorum, clusterState, volume } from '../builders.ts';
 
 const pve2 = { name: 'pve2', address: '192.0.2.12' };
 const managed = { ha: { requested: 'started', crmState: 'started' } };
@@ -13,7 +13,7 @@ const nas = (differs: Partial<GuestFacts> = {}) => guest(110, { name: 'nas', nod
 const consumer = (vmid: number, node: string, storage = 'tank', differs: Partial<GuestFacts> = {}) =>
   guest(vmid, { node, configFacts: { volumes: [volume('scsi0', storage)] }, ...differs });
 const cluster = (guests: readonly GuestFacts[], storageServers: Readonly<Record<string, string>> = { tank: 'nas' }): ClusterState => ({
-  ...snapshot({ guests, ha: knownValue(ha([])) }),
+  ...clusterState({ guests, ha: knownValue(ha([])) }),
   storageServers,
 });
 const policies = (by_vmid: Readonly<Record<number, GuestPolicy>>) => config({ guests: { by_vmid } });

@@ -12,7 +12,7 @@ import {
   addClusterStateToHistory,
 } from '../../src/metrics/collect.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
-import { node, snapshot } from '../builders.ts';
+import { node, clusterState } from '../builders.ts';
 import { missing, ran } from '../monitoring/programs.ts';
 import { at, packages, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
 import type { MetricsHistory } from '../../src/engine/journal/metrics-history.ts';
@@ -23,7 +23,7 @@ async function linesOf(figures: ClusterMetrics): Promise<readonly string[]> {
   return (await formatPrometheusMetrics(figures)).split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 }
 
-const seen = snapshot({
+const seen = clusterState({
   takenAtMs: at(500),
   nodes: [
     node('pve1', { facts: { rebootRequired: knownValue(['linux-image']), pending: knownValue(packages) } }),
@@ -82,7 +82,7 @@ test('a run that had to skip a node must be no success', () => {
   assert.equal(addRunToHistory(empty, state).lastSuccessMs, undefined);
 });
 
-const due = snapshot({
+const due = clusterState({
   takenAtMs: at(500),
   nodes: [
     node('pve1', { facts: { rebootRequired: knownValue(['linux-image']) } }),
@@ -152,13 +152,13 @@ test('what each node waits for must be told, and nothing of a node that does not
 
 test('since when something has been so must last over looks, over silence, and end with it', () => {
   const due = addClusterStateToHistory(empty, seen);
-  const silent = snapshot({
+  const silent = clusterState({
     takenAtMs: at(600),
     nodes: [node('pve1', { facts: { rebootRequired: unknownValue('no answer'), pending: unknownValue('no answer') } })],
   });
   const again = addClusterStateToHistory(addClusterStateToHistory(due, silent), { ...seen, takenAtMs: at(700) });
   assert.equal(again.nodes['pve1']?.rebootDueSinceMs, at(500));
-  const well = snapshot({ takenAtMs: at(800), nodes: [node('pve1', { facts: {} })] });
+  const well = clusterState({ takenAtMs: at(800), nodes: [node('pve1', { facts: {} })] });
   assert.equal(addClusterStateToHistory(again, well).nodes['pve1']?.rebootDueSinceMs, undefined);
 });
 

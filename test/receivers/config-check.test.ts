@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
-import { selfSigned } from '../certificate.ts';
+import { createSelfSignedCertificate } from '../certificate.ts';
 import { freePort } from '../monitoring/programs.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
@@ -18,7 +18,7 @@ const credentials = join(folder, 'credentials');
 mkdirSync(credentials);
 const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const certificate = selfSigned();
+const certificate = createSelfSignedCertificate();
 
 function secretFile(name: string, text: string, mode = 0o600): string {
   const file = join(folder, name);

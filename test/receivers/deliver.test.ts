@@ -11,13 +11,13 @@ import { deliverNotification, probeReceiver, buildNotificationRequest } from '..
 import { addMessageLinks } from '../../src/notifications/message-facts.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
-import { selfSigned } from '../certificate.ts';
+import { createSelfSignedCertificate } from '../certificate.ts';
 import { buildMessages } from '../notifications/message-fixtures.ts';
 import { untilPaused } from '../report/run-fixtures.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
 
-const certificate = selfSigned();
+const certificate = createSelfSignedCertificate();
 const base = { severity: 'info', about: [] } as const;
 const post = { http: createHttpClient(), mail: createMailClient() };
 

@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
 import type { SimHttpService } from '../../sim/runtime/http.ts';
-import type { Certificate } from '../certificate.ts';
+import type { TlsKeyPair } from '../certificate.ts';
 
 export interface HttpService {
   readonly origin: string;
@@ -15,7 +15,7 @@ export interface HttpService {
   close(): Promise<void>;
 }
 
-export async function httpService(answer: SimHttpService, certificate?: Certificate): Promise<HttpService> {
+export async function httpService(answer: SimHttpService, certificate?: TlsKeyPair): Promise<HttpService> {
   const asked: HttpRequest[] = [];
   const instead: (HttpResponse | 'silence')[] = [];
   const listener = (request: IncomingMessage, response: ServerResponse): void => {

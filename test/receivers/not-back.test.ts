@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
 import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
-import { selfSigned } from '../certificate.ts';
+import { createSelfSignedCertificate } from '../certificate.ts';
 import { missing } from '../monitoring/programs.ts';
 import { toRunState, untilReboot } from '../report/run-fixtures.ts';
 import { httpService } from './http-service.ts';
@@ -35,7 +35,7 @@ test(
     const [discord, ntfy, gotify] = [createSimDiscord('/api/webhooks/1/Token'), createSimNtfy('tk_1'), createSimGotify('Agot')];
     const hook = { answer: () => ({ status: 200, headers: {}, body: 'printed' }) };
     const services = await Promise.all([discord, ntfy, gotify, hook].map(({ answer }) => httpService(answer)));
-    const smtp = await smtpService({ tls: 'none', certificate: selfSigned() });
+    const smtp = await smtpService({ tls: 'none', certificate: createSelfSignedCertificate() });
     const [a = '', b = '', c = '', d = ''] = services.map(({ origin }) => origin);
     const receivers: readonly NotificationReceiver[] = [
       { ...base, name: 'channel', kind: 'discord', url: `${a}/api/webhooks/1/Token` },

@@ -1,7 +1,7 @@
 /** A real SMTP server with STARTTLS or TLS from the start, and a login. */
 import type { AddressInfo } from 'node:net';
 import { SMTPServer } from 'smtp-server';
-import type { Certificate } from '../certificate.ts';
+import type { TlsKeyPair } from '../certificate.ts';
 
 export interface SmtpService {
   readonly port: number;
@@ -17,7 +17,7 @@ export interface SmtpService {
 
 export interface SmtpSetting {
   readonly tls: 'starttls' | 'implicit' | 'none';
-  readonly certificate: Certificate;
+  readonly certificate: TlsKeyPair;
   readonly login?: { readonly user: string; readonly password: string };
   /** What it says to a login that is wrong; real ones may repeat what they were sent. */
   readonly refusal?: string;

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { simulatedRun } from '../../bench/simulated-run.ts';
+import { simulateRun } from '../../bench/simulated-run.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import { simulatedPrograms } from '../../sim/commands/index.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
@@ -77,7 +77,7 @@ const withCeph: WorldSpec = { ...threeNodeWorld, ceph: { monitors: ['pve1', 'pve
 async function listIssuedCommands(): Promise<readonly Argv[]> {
   const all: Argv[] = [];
   for (const world of [...Object.values(presetWorlds), withCeph].filter(({ nodes }) => Object.keys(nodes).length > 0)) {
-    const { calls } = await simulatedRun(world, 0, { guests: { default: 'migrate' } });
+    const { calls } = await simulateRun(world, 0, { guests: { default: 'migrate' } });
     for (const { argv } of calls.flatMap(({ commands }) => commands)) {
       all.push(argv);
       const inside = argv.indexOf('--');

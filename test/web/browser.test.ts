@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
-import { without } from '../installed.ts';
+import { skipUnlessInstalled } from '../required-programs.ts';
 import { toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { runAxe } from '../report/html/axe.ts';
 import { startPageFixture, writeRun, type PageFixture } from './page-fixture.ts';
 import { launchBrowser, logIn, openTab } from './browser.ts';
 import { administrator, noAccess, type Acl } from './fake-proxmox-login.ts';
 
-const skip = without('chromium');
+const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
 before(async () => {
   if (skip === false) shared = await launchBrowser();

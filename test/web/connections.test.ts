@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { ConnectionLimits } from '../../src/adapters/network/web-connections.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
-import { selfSigned } from '../certificate.ts';
+import { createSelfSignedCertificate } from '../certificate.ts';
 
-const certificate = selfSigned();
+const certificate = createSelfSignedCertificate();
 const generous: ConnectionLimits = {
   maxConnections: 100,
   maxConnectionsPerAddress: 100,

@@ -13,7 +13,7 @@ import type { PageResponse, PageRequest } from '../../src/web/http-messages.ts';
 import type { RootOnlyFacts, PageActionResult, PageActionRequest } from '../../src/web/page-actions.ts';
 import type { StateStore } from '../../src/ports/store.ts';
 import { getJournalPath } from '../../src/engine/journal/journal.ts';
-import { selfSigned } from '../certificate.ts';
+import { createSelfSignedCertificate } from '../certificate.ts';
 import { startFakeProxmoxLogin, createTicket, type Accounts } from './fake-proxmox-login.ts';
 
 /** The cluster of the run in `test/report/run-fixtures.ts`, with one more guest that the run does not touch. */
@@ -122,7 +122,7 @@ export interface PageFixture extends Omit<Answering, 'close'> {
 
 export async function startPageFixture(entries: readonly JournalEntry[], options: Options = {}): Promise<PageFixture> {
   const page = await answering(entries, options);
-  const certificate = selfSigned();
+  const certificate = createSelfSignedCertificate();
   const listen = (port: number, answers = page.answers) =>
     startWebServer({ host: '127.0.0.1', port }, certificate, answers, (error) => {
       throw error;

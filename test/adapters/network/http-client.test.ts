@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { createHttpClient } from '../../../src/adapters/network/http-client.ts';
 import { HttpRequestError, maxResponseBodyLength, type HttpRequest } from '../../../src/ports/http.ts';
-import { selfSigned } from '../../certificate.ts';
+import { createSelfSignedCertificate } from '../../certificate.ts';
 
 const http = createHttpClient();
 const secret = 'planted-secret-7';
@@ -45,7 +45,7 @@ async function failure(request: HttpRequest): Promise<HttpRequestError> {
   return error;
 }
 
-const { key, cert } = selfSigned();
+const { key, cert } = createSelfSignedCertificate();
 const servers: readonly [name: string, server: Server, trusts: string | undefined][] = [
   ['over http', createServer(answers), undefined],
   ['over https with a certificate of its own', createTlsServer({ key, cert }, answers), cert],
@@ -104,7 +104,7 @@ for (const [name, server, trusts] of servers)
 
     if (trusts !== undefined)
       test('a trusted certificate for another name must be refused', async () => {
-        const elsewhere = selfSigned(['elsewhere.example']);
+        const elsewhere = createSelfSignedCertificate(['elsewhere.example']);
         const other = createTlsServer(elsewhere, answers);
         await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
         const url = `https://127.0.0.1:${(other.address() as AddressInfo).port}/`;

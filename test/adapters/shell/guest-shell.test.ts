@@ -14,8 +14,8 @@ import { dpkgAuditQuery } from '../../../src/clients/apt/dpkg.ts';
 import { osCodenameQuery } from '../../../src/clients/linux/host.ts';
 import { runQueries } from '../../../src/clients/core/query.ts';
 import { ShellError, type CommandResult, type Argv, type ShellCommand, type Host } from '../../../src/ports/shell.ts';
-import { serveAgent } from '../../guest-agent-server.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { startGuestAgentServer } from '../../guest-agent-server.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 
 const node: Host = { name: 'pve2', own: false };
 const container: Host = { name: 'ct 110 (dns1)', own: false, through: { node, kind: 'lxc', vmid: 110 } };
@@ -34,7 +34,7 @@ before(async () => {
       { name: 'in it', own: true },
       { ...reads(program, ...rest), deadlineMs: 120_000, maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) },
     );
-  agent = await serveAgent(join(folder, '105.qga'), { run, answers: () => agentAnswers, left: () => leftByAgent });
+  agent = await startGuestAgentServer(join(folder, '105.qga'), { run, answers: () => agentAnswers, left: () => leftByAgent });
 });
 after(() => {
   agent?.close();
@@ -196,7 +196,7 @@ const refused = async (guest: Host, answer: CommandResult): Promise<ShellError> 
 };
 
 test('a guest that cannot be got into must be unreachable, named by itself, with the reason of the node', async () => {
-  const { kind, message } = await refused(vm, answerOf(recording('pve-9.2-guests', 'qm-guest-exec-agent-stopped')));
+  const { kind, message } = await refused(vm, toCommandResult(readRecording('pve-9.2-guests', 'qm-guest-exec-agent-stopped')));
   assert.deepEqual([kind, message], ['unreachable', 'cannot reach vm 105 (web): QEMU guest agent is not running']);
   const down = { exitCode: 255, stdout: '', stderr: "container '110' not running!\n", tookMs: 1 };
   assert.match((await refused(container, down)).message, /^cannot reach ct 110 \(dns1\): container '110' not running!$/);
@@ -210,7 +210,7 @@ test('of a guest that answers with noise, a few plain words must be quoted', asy
 });
 
 test('a program that outlives its time must be no answer, for it may have done its work', async () => {
-  assert.equal((await refused(vm, answerOf(recording('pve-9.2-guests', 'qm-guest-exec-timeout')))).kind, 'no-answer');
+  assert.equal((await refused(vm, toCommandResult(readRecording('pve-9.2-guests', 'qm-guest-exec-timeout')))).kind, 'no-answer');
 });
 
 const failureOf = (call: Promise<unknown>): Promise<ShellError> =>

@@ -6,17 +6,17 @@ import { createMachineSshShell } from '../../../src/adapters/ssh/ssh-shell.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
 import type { DeviceLogin } from '../../../src/model/guests/guest.ts';
 import { ShellError, type Host, type ShellErrorKind } from '../../../src/ports/shell.ts';
-import { deviceFingerprint, serveDevice, type ServedDevice } from '../../device-ssh.ts';
+import { getDeviceHostKeyFingerprint, startDeviceSshServer, type DeviceSshServer } from '../../device-ssh-server.ts';
 
 const password = 'only the devices know this';
 const uptime = { argv: ['cat', '/proc/uptime'], deadlineMs: 20_000, effect: 'reads' } as const;
 const reboot = { argv: ['reboot'], deadlineMs: 20_000, effect: 'changes' } as const;
 
 describe('a network device over ssh', () => {
-  let served: ServedDevice;
+  let served: DeviceSshServer;
   let reboots = 0;
   before(async () => {
-    served = await serveDevice({
+    served = await startDeviceSshServer({
       address: '127.0.0.1',
       user: 'admin',
       password,
@@ -34,7 +34,7 @@ describe('a network device over ssh', () => {
     const options = { clock: createSystemClock(), random: createSystemRandom(), keyFiles: [], hostKeyFiles };
     return createMachineSshShell(options, { 'machines.network.ssh': { user: 'admin', password: known } });
   };
-  const login = { password: 'machines.network.ssh', hostKey: deviceFingerprint() };
+  const login = { password: 'machines.network.ssh', hostKey: getDeviceHostKeyFingerprint() };
 
   test('must be entered with the password of the configuration and the host key that its controller knows', async () => {
     const ssh = shell();
@@ -46,14 +46,21 @@ describe('a network device over ssh', () => {
 
   test('accepts a SHA256 fingerprint from the controller, with or without padding', async () => {
     for (const padding of ['', '=']) {
-      const [ssh, host] = [shell(), device({ ...login, hostKey: deviceFingerprint('sha256') + padding })];
+      const [ssh, host] = [shell(), device({ ...login, hostKey: getDeviceHostKeyFingerprint('sha256') + padding })];
       assert.equal((await ssh.run(host, uptime)).exitCode, 0);
       await ssh.disconnect(host);
     }
   });
 
   test('logs in to a device that signs only with ssh-rsa', async (t) => {
-    const old = await serveDevice({ address: '127.0.0.1', user: 'admin', password, uptime: () => '1 1\n', reboot: () => {}, isOld: true });
+    const old = await startDeviceSshServer({
+      address: '127.0.0.1',
+      user: 'admin',
+      password,
+      uptime: () => '1 1\n',
+      reboot: () => {},
+      isOld: true,
+    });
     t.after(() => old.close());
     const host: Host = { name: 'attic', own: false, ssh: { user: 'admin', address: '127.0.0.1', port: old.port, device: login } };
     const ssh = shell();

@@ -6,7 +6,7 @@ import { knownValue } from '../../../src/model/query-result.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
 import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
-import { node, snapshot } from '../../builders.ts';
+import { node, clusterState } from '../../builders.ts';
 import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
 import type { RunListener } from '../../../src/notifications/run-listener.ts';
 
@@ -63,7 +63,7 @@ const linked: readonly [where: string, webAddress: string, nodes: readonly NodeF
 for (const [where, webAddress, nodes, origin] of linked)
   test(`links of messages must lead ${where}`, () => {
     const { outward, told } = telling(webAddress);
-    outward.onClusterState(snapshot({ ownNode: 'pve1', nodes }));
+    outward.onClusterState(clusterState({ ownNode: 'pve1', nodes }));
     const state = hears(outward, pausedThen);
     outward.onEnd({ kind: 'paused', state });
     assert.deepEqual(told.at(-1)?.links, [

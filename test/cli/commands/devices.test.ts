@@ -8,7 +8,7 @@ import { readTrustedCertFingerprint, createMachineKeyStore } from '../../../src/
 import { configSchema } from '../../../src/config/schema.ts';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
-import { unifiServer, type UnifiServer } from '../../unifi-server.ts';
+import { startFakeUnifiServer, type UnifiServer } from '../../unifi-server.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 import { runFakeCli, type FakeCliOptions } from '../fake-environment.ts';
 
@@ -59,7 +59,7 @@ test('what waits for devices must be told between runs, and be gone after one', 
 let server: UnifiServer;
 let folder: string;
 before(async () => {
-  server = await unifiServer({ devices: {} });
+  server = await startFakeUnifiServer({ devices: {} });
   folder = await mkdtemp(join(tmpdir(), 'proxroll-trust-'));
 });
 after(async () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pausedService } from '../../paused-service.ts';
+import { createServiceWithPausedRun } from '../../paused-service.ts';
 
 // Kernel errors are compared without their numbers.
 test('resume must name the kernel errors that it accepts', async () => {
-  const service = await pausedService();
+  const service = await createServiceWithPausedRun();
   const { err } = await service.calls(['resume']);
   assert.match(err, /^Resuming accepts this kernel error: .*ata3\.#: failed command: READ FPDMA QUEUED$/m);
 });

@@ -10,14 +10,14 @@ import {
 } from '../../../src/clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import { downloadSizeQuery, parseAptSimulation, upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
-import { answerOf, recordedText, recording } from '../../recorded.ts';
+import { toCommandResult, readRecordedText, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed, source } from '../command-results.ts';
 
-const simulated = (name: string) => parseAptSimulation(recordedText('debian-12', name), source);
+const simulated = (name: string) => parseAptSimulation(readRecordedText('debian-12', name), source);
 const command = upgradeSimulationQuery.command.argv.join(' ');
 
 test('a whole simulation of a real host gives every package with both versions and its origin', () => {
-  const set = upgradeSimulationQuery.parse(answerOf(recording('debian-12', 'apt-get-s-dist-upgrade-whole')), 'pve2');
+  const set = upgradeSimulationQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-s-dist-upgrade-whole')), 'pve2');
   assert.deepEqual([set.changes.length, set.removals, set.keptBack], [131, [], []]);
   assert.ok(set.changes.every((change) => change.from !== undefined && change.origin !== ''));
   assert.deepEqual(set.changes[0], { name: 'base-files', from: '12.4+deb12u11', to: '12.4+deb12u15', origin: 'Debian:12.15/oldstable' });
@@ -72,7 +72,7 @@ test('an apt that fails for another reason says why itself', () =>
   ));
 
 test('what is to be fetched is the sum of what apt would fetch', () => {
-  const { stdout } = recording('debian-12', 'apt-get-print-uris');
+  const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
   assert.equal(parsed(downloadSizeQuery, stdout), 158_825_176);
   assert.equal(parsed(downloadSizeQuery, stdout.replace(/^'.*\n/gm, '').replace('Need to get 159 MB/198 MB', 'Need to get 0 B/198 MB')), 0);
   // apt 2.6 lists packages from a local repository, although there is nothing to download.
@@ -83,7 +83,7 @@ test('what is to be fetched is the sum of what apt would fetch', () => {
 });
 
 test('a list of archives that is cut short is not taken for a smaller one', () => {
-  const { stdout } = recording('debian-12', 'apt-get-print-uris');
+  const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
   const argv = downloadSizeQuery.command.argv.join(' ');
   assertUnparsable(() => parsed(downloadSizeQuery, stdout.slice(0, stdout.length / 2)), { command: argv, field: /sizes of the archives/ });
   assertUnparsable(() => parsed(downloadSizeQuery, ''), { command: argv, field: /summary line/ });
@@ -133,8 +133,8 @@ test('nothing to do is an empty set', () =>
 
 test('a simulation that shows fewer packages than it counts is refused', () => {
   for (const name of ['apt-get-s-dist-upgrade', 'apt-get-s-dist-upgrade-held'])
-    assertUnparsable(() => parsed(upgradeSimulationQuery, recordedText('debian-12', name)), { command, field: /^Inst lines$/ });
-  const lost = recordedText('debian-12', 'apt-get-s-install-with-remv').replace(/^Remv.*\n/m, '');
+    assertUnparsable(() => parsed(upgradeSimulationQuery, readRecordedText('debian-12', name)), { command, field: /^Inst lines$/ });
+  const lost = readRecordedText('debian-12', 'apt-get-s-install-with-remv').replace(/^Remv.*\n/m, '');
   assertUnparsable(() => parsed(upgradeSimulationQuery, lost), { command, field: /^Remv lines$/ });
 });
 
@@ -153,15 +153,18 @@ test('an Inst line that nobody understands is refused', () =>
   ));
 
 test('repositories are told once each, with suites as configured', () =>
-  assert.deepEqual(fetchedRepositoriesQuery.parse(answerOf(recording('debian-12', 'apt-get-indextargets')), 'pve2'), [
+  assert.deepEqual(fetchedRepositoriesQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-indextargets')), 'pve2'), [
     { uri: 'http://deb.debian.org/debian-security/', suite: 'bookworm-security', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm-updates', component: 'main', trusted: true, origin: 'Debian' },
   ]));
 
 test('a repository that never let the node in is known too, and says nothing of trust or origin', () => {
-  const configured = configuredRepositoriesQuery.parse(answerOf(recording('debian-12', 'apt-get-indextargets-no-release-info')), 'pve2');
-  const fetched = fetchedRepositoriesQuery.parse(answerOf(recording('debian-12', 'apt-get-indextargets')), 'pve2');
+  const configured = configuredRepositoriesQuery.parse(
+    toCommandResult(readRecording('debian-12', 'apt-get-indextargets-no-release-info')),
+    'pve2',
+  );
+  const fetched = fetchedRepositoriesQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-indextargets')), 'pve2');
   assert.deepEqual(mergeRepositoryLists(configured, fetched), [
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'https://enterprise.proxmox.com/debian/pve/', suite: 'bookworm', component: 'pve-enterprise' },
@@ -242,7 +245,7 @@ for (const [text, expected] of failures)
     assert.deepEqual(classifyAptFailure({ stdout: '', stderr: text }), expected));
 
 test('the errors of a real host about a lock are all "locked"', () => {
-  const lines = recordedText('debian-12', 'apt-lock-errors').split('\n');
+  const lines = readRecordedText('debian-12', 'apt-lock-errors').split('\n');
   for (const line of lines.filter((each) => /^E: .*lock/.test(each)))
     assert.equal(classifyAptFailure({ stdout: line, stderr: '' }).kind, 'locked');
 });

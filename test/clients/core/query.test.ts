@@ -7,7 +7,7 @@ import { pveVersionQuery } from '../../../src/clients/linux/host.ts';
 import { runQuery, runQueryList, runQueries } from '../../../src/clients/core/query.ts';
 import type { Shell } from '../../../src/ports/shell.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
-import { recordedShell, recordings } from '../../recorded.ts';
+import { createReplayShell, readRecordings } from '../../recorded.ts';
 import { said } from '../command-results.ts';
 
 const host = { name: 'pve1', own: true };
@@ -21,7 +21,7 @@ function shellSaying(...answers: readonly ReturnType<typeof said>[]): Shell {
 }
 
 test('a query asked of recorded answers gives what the host said', async () => {
-  const at = { host, shell: recordedShell(recordings('pve-9.2')) };
+  const at = { host, shell: createReplayShell(readRecordings('pve-9.2')) };
   assert.equal(await runQuery(at, pveVersionQuery), '9.2.11');
   const { members, version } = await runQueries(at, { members: clusterMembersQuery, version: pveVersionQuery });
   assert.ok(members.known && members.value.ownNode === 'pve1');

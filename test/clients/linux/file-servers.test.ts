@@ -19,11 +19,11 @@ import {
   sambaWritersQuery,
 } from '../../../src/stages/machines/clients/file-shares.ts';
 import { omvPendingModulesQuery } from '../../../src/stages/machines/clients/openmediavault.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 import { assertProperty } from '../../property.ts';
 
-const said = (name: string) => answerOf(recording('appliances', name));
+const said = (name: string) => toCommandResult(readRecording('appliances', name));
 const writers = (name: string) =>
   (sambaWritersQuery.parse(said(name), 'nas') ?? assert.fail('it is too old')).map(({ client, file }) => `${client}: ${file}`);
 

@@ -4,7 +4,7 @@ import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import * as host from '../../../src/clients/linux/host.ts';
 import { pveVersionQuery } from '../../../src/clients/linux/host.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
 const missing = (path: string) => ({ exitCode: 1, stderr: `stat: cannot statx '${path}': No such file or directory` });
@@ -41,7 +41,7 @@ test('a soft reboot is another start of the same boot, and only the kernel is as
 });
 
 test('the release is told by its code name, quoted or not', () => {
-  assert.equal(host.osCodenameQuery.parse(answerOf(recording('debian-12', 'cat-os-release')), 'pve2'), 'bookworm');
+  assert.equal(host.osCodenameQuery.parse(toCommandResult(readRecording('debian-12', 'cat-os-release')), 'pve2'), 'bookworm');
   assert.equal(parsed(host.osCodenameQuery, 'NAME=x\nVERSION_CODENAME="trixie"\n'), 'trixie');
   assertUnparsable(() => parsed(host.osCodenameQuery, 'NAME=x\n'), { command: 'cat /etc/os-release', field: /^VERSION_CODENAME$/ });
 });
@@ -117,7 +117,7 @@ test('the processor is told by the model of the first', () => {
 test('a missing path does not spoil the space of the others, and one file system counts once', () =>
   assert.deepEqual(
     host.nodeFileSystemsQuery
-      .parse(answerOf(recording('debian-12', 'df-written-paths')), 'pve2')
+      .parse(toCommandResult(readRecording('debian-12', 'df-written-paths')), 'pve2')
       .map(({ mountPoint, totalBytes }) => [mountPoint, totalBytes]),
     [['/', 270553174016]],
   ));
@@ -188,7 +188,7 @@ test('what sudo remarks beside the answer is no complaint about a hold', () => {
 });
 
 test('the product version is that of pve-manager', () => {
-  assert.equal(pveVersionQuery.parse(answerOf(recording('pve-9.2', 'pveversion')), 'pve1'), '9.2.11');
+  assert.equal(pveVersionQuery.parse(toCommandResult(readRecording('pve-9.2', 'pveversion')), 'pve1'), '9.2.11');
   assert.equal(parsed(pveVersionQuery, 'pve-manager/8.4.1~rc2/abc (running kernel: 6.8.12-4-pve)\n'), '8.4.1~rc2');
   assertUnparsable(() => parsed(pveVersionQuery, 'bash: pve'), { command: 'pveversion', field: /^pve-manager$/ });
 });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listCurrentRebootReasons } from '../../../src/stages/pve/plan/reboot-reasons.ts';
-import { kernelLayout, kernelLayoutNames } from '../../recorded-kernels.ts';
-import { config, hostFacts, node, packageSet, snapshot } from '../../builders.ts';
+import { readRecordedKernelLayout, listRecordedKernelLayouts } from '../../recorded-kernels.ts';
+import { config, hostFacts, node, packageSet, clusterState } from '../../builders.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { runCheck } from '../../stages/pve/checks/check-table.ts';
 
@@ -35,11 +35,11 @@ const layouts: Readonly<Record<string, Expected>> = {
   'pve9-grub-pinned-and-next-boot': { boots: '7.0.0-1-pve', due: true, pinned: true },
 };
 
-test('every layout that lies there is judged', () => assert.deepEqual(kernelLayoutNames(), Object.keys(layouts).sort()));
+test('every layout that lies there is judged', () => assert.deepEqual(listRecordedKernelLayouts(), Object.keys(layouts).sort()));
 
 for (const [name, expected] of Object.entries(layouts))
   test(`${name}: ${'unknown' in expected ? 'nobody can say what boots' : `boots ${expected.boots}, ${expected.due ? 'a reboot is due' : 'no reboot is due'}`}`, () => {
-    const kernel = kernelLayout(name);
+    const kernel = readRecordedKernelLayout(name);
     if ('unknown' in expected) {
       assert.equal(kernel.known, false);
       assert.match(kernel.known ? '' : kernel.why, expected.unknown);
@@ -52,7 +52,7 @@ for (const [name, expected] of Object.entries(layouts))
     assert.equal(kernel.value.loader?.kind, name.includes('-esp-') ? 'managed' : 'grub');
     const pending = knownValue(packageSet('libc6'));
     const found = runCheck('boot-loader', {
-      snapshot: snapshot({ nodes: [node('pve1'), node('pve2', { facts: { kernel, pending } }), node('pve3')] }),
+      snapshot: clusterState({ nodes: [node('pve1'), node('pve2', { facts: { kernel, pending } }), node('pve3')] }),
       config: config(),
     });
     assert.equal(found.length, expected.lacking === undefined ? 0 : 1);

@@ -8,11 +8,11 @@ import {
   activeInterfaceNamesQuery,
 } from '../../../src/clients/linux/network.ts';
 import { pmxcfsWritableQuery } from '../../../src/clients/proxmox/cluster/pmxcfs.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
 test('an interface is up with its carrier, a bridge without one, and what is not up or belongs to guests is left out', () =>
-  assert.deepEqual(activeInterfaceNamesQuery.parse(answerOf(recording('debian-12', 'ip-details-json-link-show')), 'pve1'), [
+  assert.deepEqual(activeInterfaceNamesQuery.parse(toCommandResult(readRecording('debian-12', 'ip-details-json-link-show')), 'pve1'), [
     'eth0',
     'peer0',
     'vmbr0',
@@ -62,7 +62,7 @@ test('interfaces that the node brings up are told, with the ports of its bridges
 });
 
 test('the connected links of corosync are told by link and node', () => {
-  assert.deepEqual(corosyncLinksQuery.parse(answerOf(recording('pve-9.2', 'corosync-cfgtool-s')), 'pve1'), [
+  assert.deepEqual(corosyncLinksQuery.parse(toCommandResult(readRecording('pve-9.2', 'corosync-cfgtool-s')), 'pve1'), [
     'link 0 to node 2',
     'link 0 to node 3',
   ]);

@@ -12,11 +12,11 @@ import {
 } from '../../../src/stages/os-patching/clients/package-managers.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import { netstatListenersQuery, posixDiskSpaceQuery } from '../../../src/stages/os-patching/clients/openrc.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 import { assertProperty } from '../../property.ts';
 
-const said = (name: string) => answerOf(recording('guests', name));
+const said = (name: string) => toCommandResult(readRecording('guests', name));
 
 for (const tool of ['dnf', 'dnf5']) {
   test(`what waits must be read from ${tool}, with what is for security`, () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { rebootPackageInstallTimesQuery, keptConffilesQuery, packageNeedsReboot } from '../../../src/clients/apt/dpkg.ts';
 import { runningProgramsQuery, staleProcessesQuery, vmProcessesQuery } from '../../../src/clients/linux/processes.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { node, snapshot } from '../../builders.ts';
+import { node, clusterState } from '../../builders.ts';
 import { runCheck } from '../../stages/pve/checks/check-table.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
@@ -57,7 +57,7 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
     staleProcesses: knownValue(parsed(staleProcessesQuery, stale)),
     vmProcesses: knownValue(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n')),
   };
-  const found = runCheck('replaced-programs', { snapshot: snapshot({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
+  const found = runCheck('replaced-programs', { snapshot: clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
   assert.deepEqual(
     found.map(({ severity, what, seen }) => [severity, what, seen]),
     [
@@ -74,7 +74,7 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
 test('where there is no other node, no VM must be told to move to one', () => {
   const facts = { staleProcesses: knownValue(parsed(staleProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
-  const [qemu] = runCheck('replaced-programs', { snapshot: snapshot({ membership: lone, nodes: [node('pve1', { facts })] }) });
+  const [qemu] = runCheck('replaced-programs', { snapshot: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
   assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
 });
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import { backupServerTasksQuery } from '../../../src/clients/proxmox/backup-server.ts';
-import { recordedText } from '../../recorded.ts';
+import { readRecordedText } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
 test('of all tasks of a backup server those that run are told', () =>
-  assert.deepEqual(parsed(backupServerTasksQuery, recordedText('proxmox-backup', 'task-list-all.CONSTRUCTED')), [
+  assert.deepEqual(parsed(backupServerTasksQuery, readRecordedText('proxmox-backup', 'task-list-all.CONSTRUCTED')), [
     { type: 'backup', id: 'tank:vm/105', user: 'pve@pbs!node1', startedAtS: 1759999100 },
     { type: 'garbage_collection', id: 'tank', user: 'root@pam', startedAtS: 1759999700 },
     { type: 'verificationjob', id: 'tank:v-8f21c3', user: 'root@pam', startedAtS: 1759999880 },

@@ -9,7 +9,7 @@ import { Pmxcfs } from '../../../lab/cluster/pmxcfs.ts';
 import { haFilesQuery, buildHaFacts, haManagerStatusQuery, normalizeHaRequestedState } from '../../../src/clients/proxmox/ha-manager.ts';
 import { SeededRandom, type RandomStream } from '../../../sim/runtime/random.ts';
 import { fiveNodeWorld } from '../../../sim/world/presets.ts';
-import { recording } from '../../recorded.ts';
+import { readRecording } from '../../recorded.ts';
 import { createTestWorld } from '../../sim/test-world.ts';
 import { parsed, said } from '../command-results.ts';
 
@@ -82,7 +82,7 @@ test('the state of the manager is read as from the API, or not at all where that
   const chance = new SeededRandom(2_026).stream('status');
   const inCare = [{ sid: 'vm:108', requested: 'started' }];
   let read = 0;
-  const told = JSON.parse(recording('pve-9.2', 'ha-maint-t30-manager_status').stdout) as Record<string, Record<string, Json>>;
+  const told = JSON.parse(readRecording('pve-9.2', 'ha-maint-t30-manager_status').stdout) as Record<string, Record<string, Json>>;
   for (let trial = 0; trial < trials; trial++) {
     const manager = chance.next() < 0.7 ? changed(told['manager_status'] ?? {}, chance) : (told['manager_status'] ?? {});
     const lrms = Object.entries(told['lrm_status'] ?? {}).map(

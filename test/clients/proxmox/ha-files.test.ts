@@ -10,7 +10,7 @@ import {
   type HaStatusAndResources,
 } from '../../../src/clients/proxmox/ha-manager.ts';
 import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shell.ts';
-import { answerOf, recording, recordings } from '../../recorded.ts';
+import { toCommandResult, readRecording, readRecordings } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
 /** Formats these files in `/etc/pve` as grep prints them. */
@@ -45,10 +45,10 @@ function filesBehind(answer: string): Readonly<Record<string, string | undefined
   };
 }
 
-for (const { name, stdout } of recordings('pve-9.2').filter(({ command }) => command.includes('/ha/status/manager_status')))
+for (const { name, stdout } of readRecordings('pve-9.2').filter(({ command }) => command.includes('/ha/status/manager_status')))
   test(`${name}: the files say of HA what the API says`, () => {
-    const told = haManagerStatusQuery.parse(answerOf(recording('pve-9.2', name.replace(/\.txt$/, ''))), 'pve1');
-    const listed = haResourcesQuery.parse(answerOf(recording('pve-9.2', 'ha-resources-108')), 'pve1');
+    const told = haManagerStatusQuery.parse(toCommandResult(readRecording('pve-9.2', name.replace(/\.txt$/, ''))), 'pve1');
+    const listed = haResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', 'ha-resources-108')), 'pve1');
     const { status, resources } = written({ ...filesBehind(stdout), 'ha/resources.cfg': resourcesCfg });
     assert.deepEqual(resources, listed);
     assert.deepEqual(buildHaFacts(status, resources, 1795256081), buildHaFacts(told, listed, 1795256081));
@@ -107,8 +107,8 @@ for (const [what, files] of strange)
     const asked: string[] = [];
     const answers: Readonly<Record<string, string>> = {
       grep: grepped(files),
-      '/cluster/ha/status/manager_status': recording('pve-9.2', 'ha-maint-t30-manager_status').stdout,
-      '/cluster/ha/resources': recording('pve-9.2', 'ha-resources-108').stdout,
+      '/cluster/ha/status/manager_status': readRecording('pve-9.2', 'ha-maint-t30-manager_status').stdout,
+      '/cluster/ha/resources': readRecording('pve-9.2', 'ha-resources-108').stdout,
     };
     const run = (_host: unknown, { argv }: ShellCommand): Promise<CommandResult> => {
       const word = argv[0] === 'pvesh' ? (argv[2] ?? '') : argv[0];

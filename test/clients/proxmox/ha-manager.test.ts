@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildHaFacts, haManagerStatusQuery, haResourcesQuery, requestHaMaintenance } from '../../../src/clients/proxmox/ha-manager.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, commandsOf, parsed } from '../command-results.ts';
 
-const statusOf = (name: string) => haManagerStatusQuery.parse(answerOf(recording('pve-9.2', name)), 'pve1');
-const resourcesOf = (name: string) => haResourcesQuery.parse(answerOf(recording('pve-9.2', name)), 'pve1');
+const statusOf = (name: string) => haManagerStatusQuery.parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
+const resourcesOf = (name: string) => haResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 
 test('HA that nobody uses is unused, although its manager answers', () =>
   assert.deepEqual(buildHaFacts(statusOf('pvesh-ha-manager_status'), resourcesOf('pvesh-ha-resources-empty'), 1795255740), {

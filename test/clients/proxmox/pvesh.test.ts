@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import { clusterTasksQuery, qdeviceQuery, filterRunningTasks } from '../../../src/clients/proxmox/pvesh.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
 test('no quorum device is an empty object', () => {
@@ -19,7 +19,7 @@ test('a quorum device that does not tell its state is not called connected', () 
   assert.deepEqual(parsed(qdeviceQuery, '{"Model":"Net"}'), { kind: 'configured', state: 'nothing' }));
 
 test('a running task has neither status nor end, and is the only one that makes a node busy', () => {
-  const tasks = clusterTasksQuery.parse(answerOf(recording('pve-9.2', 'midmig-cluster-tasks')), 'pve1');
+  const tasks = clusterTasksQuery.parse(toCommandResult(readRecording('pve-9.2', 'midmig-cluster-tasks')), 'pve1');
   assert.deepEqual(filterRunningTasks(tasks), [
     {
       upid: 'UPID:pve2:00000466:0004B0DB:6B016B61:qmigrate:100:root@pam:',

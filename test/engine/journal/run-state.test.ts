@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJournal } from '../../../src/engine/journal/journal.ts';
 import { createJournalReducer, applyJournalEntry, replayJournalEntries, type RunState } from '../../../src/engine/journal/run-state.ts';
-import { readFixtures } from '../../journal-fixtures.ts';
+import { readJournalFixtures } from '../../journal-fixtures.ts';
 
-const journals = readFixtures().map(({ run, text }) => parseJournal(run, text).entries);
+const journals = readJournalFixtures().map(({ run, text }) => parseJournal(run, text).entries);
 
 test('computes the same state from a whole journal as from its entries one by one', () => {
   for (const entries of journals) {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runScenario } from '../../../sim/scenario/runner.ts';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { isTried, triesAll } from '../../seeds-to.ts';
+import { isTestCaseSelected, runsAllTestCases } from '../../test-sampling.ts';
 import { runProxrollAgent } from '../../sim/scenario-agent.ts';
 
 const unit = readFileSync(new URL('../../../systemd/proxroll.service', import.meta.url), 'utf8');
@@ -53,7 +53,7 @@ for (const [what, hung, stride] of [
     const slow: string[] = [];
     let heard = 0;
     for (let at = 0; ; at++) {
-      if (!isTried(at)) continue;
+      if (!isTestCaseSelected(at)) continue;
       const call = 5 + at * stride;
       const stopped = await stoppedAt(call, hung);
       if (stopped === undefined) break;
@@ -62,5 +62,5 @@ for (const [what, hung, stride] of [
         slow.push(`call ${call}: ${stopped.end} after ${stopped.ms / 1000} s`);
     }
     assert.deepEqual(slow, []);
-    assert.ok(heard > (triesAll ? 10 : 3), `${heard}`);
+    assert.ok(heard > (runsAllTestCases ? 10 : 3), `${heard}`);
   });

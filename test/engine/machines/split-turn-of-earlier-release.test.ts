@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { play } from '../../journal-fixtures.ts';
+import { playScenario } from '../../journal-fixtures.ts';
 
 const run = '20260301-0400-0a84';
 
@@ -10,7 +10,7 @@ const run = '20260301-0400-0a84';
 async function resumeWithBrokenGuest(name: string) {
   const read = (suffix: string) => readFileSync(new URL(`../../journals/0.3.0/${name}.${suffix}`, import.meta.url), 'utf8');
   const yaml = read('yaml').replace('to: 6.12.57-1 }] }', 'to: 6.12.57-1 }], loses-services: [cron.service] }');
-  const { rehearsal } = await play(parseScenario(yaml, name), { life: 2, run, text: read('jsonl') });
+  const { rehearsal } = await playScenario(parseScenario(yaml, name), { life: 2, run, text: read('jsonl') });
   assert.equal(rehearsal.ending.kind, 'finished');
   return { log: rehearsal.log.join('\n'), snapshots: rehearsal.world.guest(121).snapshots };
 }

@@ -6,7 +6,7 @@ import { knownValue } from '../../../src/model/query-result.ts';
 import { savePlanByDigest, findPlanByDigest, readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { buildClusterPlan } from '../../../src/stages/pve/plan/plan.ts';
-import { config, guest, node, packageSet, snapshot } from '../../builders.ts';
+import { config, guest, node, packageSet, clusterState } from '../../builders.ts';
 import { kernelPending, buildThreeNodes } from '../../stages/pve/checks/check-table.ts';
 
 /** Creates a state directory on a disk without latency. */
@@ -14,7 +14,7 @@ function folder() {
   return new SimDisk({ now: () => 0, after: (_ms, wake) => (queueMicrotask(wake), () => undefined) }).open();
 }
 
-const site = snapshot({ nodes: buildThreeNodes() });
+const site = clusterState({ nodes: buildThreeNodes() });
 const plan = buildClusterPlan(site, config(), []);
 
 test('computes the same digest for the same cluster, regardless of free memory and time', () => {
@@ -22,7 +22,7 @@ test('computes the same digest for the same cluster, regardless of free memory a
     node(name, { facts: { pending: kernelPending, memory: knownValue({ totalBytes: 64 * 1024 ** 3, availableBytes: 31 * 1024 ** 3 }) } }),
   );
   assert.equal(
-    computePlanDigest(buildClusterPlan(snapshot({ nodes: fuller, takenAtMs: site.takenAtMs + 60_000 }), config(), [])),
+    computePlanDigest(buildClusterPlan(clusterState({ nodes: fuller, takenAtMs: site.takenAtMs + 60_000 }), config(), [])),
     computePlanDigest(plan),
   );
 });
@@ -31,7 +31,7 @@ const changes: readonly [what: string, plan: Plan, difference: RegExp][] = [
   [
     'another package',
     buildClusterPlan(
-      snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
+      clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
       config(),
       [],
     ),
@@ -40,7 +40,10 @@ const changes: readonly [what: string, plan: Plan, difference: RegExp][] = [
   [
     'a guest that came',
     buildClusterPlan(
-      snapshot({ nodes: buildThreeNodes(), guests: [guest(101), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' }), guest(104)] }),
+      clusterState({
+        nodes: buildThreeNodes(),
+        guests: [guest(101), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' }), guest(104)],
+      }),
       config(),
       [],
     ),

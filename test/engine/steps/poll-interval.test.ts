@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { getPollIntervalMs } from '../../../src/engine/steps/waiting.ts';
 import { runScenario } from '../../../sim/scenario/runner.ts';
 import { runProxrollAgent } from '../../sim/scenario-agent.ts';
-import { readSwept } from '../../swept.ts';
+import { readSweepScenario } from '../../sweep-scenarios.ts';
 
 const cases: readonly [obligation: string, waitedMs: number, pauseMs: number][] = [
   ['what has just begun must be looked at closely', 0, 1000],
@@ -16,7 +16,7 @@ for (const [obligation, waited, expected] of cases) test(obligation, () => asser
 /** Returns the virtual times of the longest series of commands with this prefix that has no gap of a minute. */
 async function looksIn(name: string, command: string): Promise<readonly number[]> {
   const rows: number[][] = [];
-  await runScenario(readSwept(name).scenario, runProxrollAgent, {
+  await runScenario(readSweepScenario(name).scenario, runProxrollAgent, {
     hooks: [
       ({ world }) => ({
         before: ({ commands }) => {

@@ -8,7 +8,7 @@ import {
   type CompletionWaitResult,
   type WaitContext,
 } from '../../../src/engine/steps/waiting.ts';
-import { finishedRun } from '../../../bench/simulated-run.ts';
+import { simulateFinishedRun } from '../../../bench/simulated-run.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 
 function waiter(): { readonly clock: VirtualClock; readonly who: WaitContext; readonly stop: () => void } {
@@ -83,7 +83,7 @@ test('causes no listener warning in a run of more than ten nodes', async () => {
   const heard = ({ name }: Error) => void warnings.push(name);
   process.on('warning', heard);
   const names = Array.from({ length: 12 }, (_, at) => `pve${at + 1}`);
-  await finishedRun({ nodes: Object.fromEntries(names.map((name) => [name, {}])) }, 0);
+  await simulateFinishedRun({ nodes: Object.fromEntries(names.map((name) => [name, {}])) }, 0);
   await new Promise((resolve) => setImmediate(resolve));
   process.off('warning', heard);
   assert.deepEqual(warnings, []);

@@ -4,7 +4,7 @@ import { gib } from '../../../src/model/text/format.ts';
 import { findDiskCapacityObstacles, type DiskCapacityOptions } from '../../../src/model/guests/disk-capacity.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
-import { guest, node, snapshot, storage, volume } from '../../builders.ts';
+import { guest, node, clusterState, storage, volume } from '../../builders.ts';
 
 const copied = { way: 'disk-migration' } as const;
 const free = (amount: number): Partial<StorageFacts> => ({ room: { totalBytes: 400 * gib, freeBytes: amount * gib } });
@@ -42,12 +42,12 @@ const cases: readonly [obligation: string, there: StorageFacts, options: DiskCap
 const configFacts = { volumes: [volume('scsi0', 'thin', { bytes: 90 * gib })] };
 for (const [obligation, there, options, against] of cases)
   test(obligation, () => {
-    const seen = snapshot({ nodes: [node('pve1'), node('pve2')], storages: knownValue([storage('pve1', 'thin'), there]) });
+    const seen = clusterState({ nodes: [node('pve1'), node('pve2')], storages: knownValue([storage('pve1', 'thin'), there]) });
     assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts }), 'pve2', seen, options), against);
   });
 
 test('needs no extra space for an existing replica', () => {
-  const seen = snapshot({
+  const seen = clusterState({
     nodes: [node('pve1'), node('pve2')],
     storages: knownValue([storage('pve1', 'thin'), storage('pve2', 'thin', free(0))]),
   });

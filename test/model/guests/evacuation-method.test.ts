@@ -13,10 +13,10 @@ import {
   type GuestPolicy,
 } from '../../../src/model/guests/evacuation-method.ts';
 import { gib } from '../../../src/model/text/format.ts';
-import { config, guest, ha, node, service, snapshot, takenAtMs, volume } from '../../builders.ts';
+import { config, guest, ha, node, service, clusterState, takenAtMs, volume } from '../../builders.ts';
 
-const usual = snapshot();
-const withHa = snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) });
+const usual = clusterState();
+const withHa = clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) });
 const haGuest = guest(101, { ha: { requested: 'started', crmState: 'started' } });
 const onLocal = { configFacts: { volumes: [volume('scsi0', 'local-lvm', { bytes: 20 * gib })] } };
 const withEfi = { configFacts: { volumes: [volume('scsi0', 'nfs'), volume('efidisk0', 'local-lvm', { bytes: 4 * 1024 ** 2 })] } };
@@ -72,7 +72,7 @@ const gpuOn = (nodes: readonly string[], live = false): ClusterState => ({
   mappings: knownValue([{ kind: 'pci', id: 'gpu', nodes, live }]),
 });
 const withSnapshot = { configFacts: { ...onLocal.configFacts, snapshots: ['before'] } };
-const older = snapshot({
+const older = clusterState({
   nodes: [node('pve1'), node('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': '9.2.0-1' }) } }), node('pve3')],
 });
 

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { hasHaFailback, getHaNodePriorities, listHaServicesOnNode } from '../../../src/model/guests/ha-rules.ts';
 import type { HaRule, HaServiceFacts, ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { guest, ha, service, snapshot } from '../../builders.ts';
+import { guest, ha, service, clusterState } from '../../builders.ts';
 
 const who = guest(101, { ha: { requested: 'started', crmState: 'started' } });
 const here = (differs: Partial<HaServiceFacts> = {}) => service('vm:101', 'pve1', differs);
 
 function site(rules: readonly HaRule[], services: readonly HaServiceFacts[] = [here()], state = 'online'): ClusterState {
-  return snapshot({ ha: knownValue({ ...ha(services, { pve1: {}, pve2: {}, pve3: { state } }), rules: knownValue(rules) }) });
+  return clusterState({ ha: knownValue({ ...ha(services, { pve1: {}, pve2: {}, pve3: { state } }), rules: knownValue(rules) }) });
 }
 
 const rule = (more: Partial<Extract<HaRule, { kind: 'node-affinity' }>>): HaRule => ({

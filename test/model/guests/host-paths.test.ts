@@ -5,7 +5,7 @@ import type { NodeFiles, PathFacts } from '../../../src/model/cluster/node.ts';
 import { findMigrationObstacles, type MigrationCheckOptions } from '../../../src/model/guests/migration-obstacles.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
-import { guest, node, snapshot, storage, volume } from '../../builders.ts';
+import { guest, node, clusterState, storage, volume } from '../../builders.ts';
 
 const ct = (...needs: readonly RequiredHostPath[]): GuestFacts => guest(200, { kind: 'lxc', configFacts: { cpuType: '', needs } });
 const vm = (configFacts: Partial<GuestConfig>): GuestFacts => guest(101, { configFacts });
@@ -21,7 +21,7 @@ function having(there: Readonly<Record<string, PathFacts['kind'] | 'script'>>): 
   );
 }
 const where = (there: NodeFiles, here = there): ClusterState =>
-  snapshot({ nodes: [node('pve1', { facts: { files: here } }), node('pve2', { facts: { files: there } }), node('pve3')] });
+  clusterState({ nodes: [node('pve1', { facts: { files: here } }), node('pve2', { facts: { files: there } }), node('pve3')] });
 const on = (there: Parameters<typeof having>[0], here = there): ClusterState => where(having(there), having(here));
 
 const rows: readonly (readonly [
@@ -91,11 +91,11 @@ const rows: readonly (readonly [
   ],
   ['a hookscript must be executable', ct(hook), on({ [hook.path]: 'file' }), /not executable/],
   ['a hookscript that is there ties nothing', ct(hook), on({ [hook.path]: 'script' })],
-  ['a hookscript on shared storage is wherever that is', ct({ ...hook, path: 'nfs:snippets/hook.sh' }), snapshot()],
+  ['a hookscript on shared storage is wherever that is', ct({ ...hook, path: 'nfs:snippets/hook.sh' }), clusterState()],
   [
     'and where that is down it is not',
     ct({ ...hook, path: 'nas:snippets/hook.sh' }),
-    snapshot({
+    clusterState({
       storages: ['pve1', 'pve2'].flatMap((name) => [
         storage(name, 'nfs'),
         storage(name, 'nas', { shared: true, available: name === 'pve1' }),
@@ -120,31 +120,31 @@ const rows: readonly (readonly [
   [
     'a VM with as many processors as the target may go',
     vm({ processors: 8 }),
-    snapshot({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
+    clusterState({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
   ],
   [
     'one with more may not',
     vm({ processors: 9 }),
-    snapshot({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
+    clusterState({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
     /it has 9 vCPUs, but that node has only 8/,
   ],
   [
     'nor one that is bound to processors which are not there',
     vm({ boundFrom: 8 }),
-    snapshot({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
+    clusterState({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
     /CPU affinity starts at CPU 8/,
   ],
   [
     'a linked clone on local storage stays, in words of its own',
     vm({ volumes: [volume('scsi0', 'local', { cloneOf: 'base-100-disk-0' })] }),
-    snapshot(),
+    clusterState(),
     /^scsi0 is a linked clone of base-100-disk-0 on local storage \(local\)$/,
     { way: 'live-migration' },
   ],
   [
     'a linked clone on shared storage moves like any other',
     vm({ volumes: [volume('scsi0', 'nfs', { cloneOf: 'base-100-disk-0' })] }),
-    snapshot(),
+    clusterState(),
   ],
 ];
 for (const [obligation, who, seen, against, options] of rows)

@@ -5,16 +5,16 @@ import { findMigrationObstacles, type MigrationCheckOptions } from '../../../src
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
-import { guest, ha, node, snapshot, storage, volume } from '../../builders.ts';
+import { guest, ha, node, clusterState, storage, volume } from '../../builders.ts';
 
-const usual = snapshot();
+const usual = clusterState();
 const withNode = (name: 'pve1' | 'pve2' | 'pve3', differs: Parameters<typeof node>[1]): ClusterState =>
-  snapshot({ nodes: ['pve1', 'pve2', 'pve3'].map((each) => node(each, each === name ? differs : {})) });
+  clusterState({ nodes: ['pve1', 'pve2', 'pve3'].map((each) => node(each, each === name ? differs : {})) });
 const ct = (volumes: Parameters<typeof volume>[]): GuestFacts =>
   guest(200, { kind: 'lxc', configFacts: { volumes: volumes.map((args) => volume(...args)), cpuType: '' } });
 
 const storages = (...rows: readonly (readonly [node: string, id: string, differs?: Parameters<typeof storage>[2]])[]) =>
-  snapshot({ storages: rows.map(([nodeName, id, differs]) => storage(nodeName, id, differs)) });
+  clusterState({ storages: rows.map(([nodeName, id, differs]) => storage(nodeName, id, differs)) });
 
 const free: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterState, options?: MigrationCheckOptions][] = [
   ['a running VM on shared storage can move', guest(101), usual],
@@ -111,22 +111,22 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
     [
       'a node in HA maintenance takes nobody',
       guest(101),
-      snapshot({ ha: knownValue(ha([], { pve2: { state: 'maintenance' } })) }),
+      clusterState({ ha: knownValue(ha([], { pve2: { state: 'maintenance' } })) }),
       /HA maintenance/,
     ],
     [
       'a node whose maintenance was asked for takes nobody',
       guest(101),
-      snapshot({ ha: knownValue(ha([], { pve2: { maintenanceRequested: true } })) }),
+      clusterState({ ha: knownValue(ha([], { pve2: { maintenanceRequested: true } })) }),
       /HA maintenance/,
     ],
     [
       'a node that HA fences takes nobody',
       guest(101),
-      snapshot({ ha: knownValue(ha([], { pve2: { state: 'fence' } })) }),
+      clusterState({ ha: knownValue(ha([], { pve2: { state: 'fence' } })) }),
       /HA state is fence/,
     ],
-    ['a node that is not there takes nobody', guest(101), snapshot({ nodes: [node('pve1')] }), /no such node/],
+    ['a node that is not there takes nobody', guest(101), clusterState({ nodes: [node('pve1')] }), /no such node/],
     [
       'a node without the bridge of a guest does not get it',
       guest(101, { configFacts: { bridges: ['vmbr0', 'vmbr1'] } }),
@@ -207,7 +207,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
     [
       'unknown storages hold a guest',
       guest(101),
-      snapshot({ storages: unknownValue('pvesh failed') }),
+      clusterState({ storages: unknownValue('pvesh failed') }),
       /storages are unknown \(pvesh failed\)/,
     ],
     [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findForbiddenRemovals, findUnexpectedRemovals } from '../../../src/model/packages/package-set.ts';
-import { emptySet } from '../../builders.ts';
+import { emptyPackageSet } from '../../builders.ts';
 
 const forbidden = [
   'proxmox-ve',
@@ -18,13 +18,14 @@ const forbidden = [
 ];
 for (const name of forbidden)
   test(`${name} must not be removed`, () =>
-    assert.deepEqual(findForbiddenRemovals({ ...emptySet, removals: ['libfoo1', name] }, '6.14.8-2-pve'), [name]));
+    assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: ['libfoo1', name] }, '6.14.8-2-pve'), [name]));
 
 for (const name of ['libfoo1', 'proxmox-kernel-6.8.12-1-pve-signed', 'python3-ceph-argparse'])
-  test(`${name} may be removed`, () => assert.deepEqual(findForbiddenRemovals({ ...emptySet, removals: [name] }, '6.14.8-2-pve'), []));
+  test(`${name} may be removed`, () =>
+    assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve'), []));
 
 test('still protects essential packages if the running kernel is unknown', () =>
-  assert.deepEqual(findForbiddenRemovals({ ...emptySet, removals: ['corosync', 'proxmox-kernel-6.14.8-2-pve-signed'] }, undefined), [
+  assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: ['corosync', 'proxmox-kernel-6.14.8-2-pve-signed'] }, undefined), [
     'corosync',
   ]));
 
@@ -37,4 +38,4 @@ const surprising: readonly (readonly [name: string, allowed: readonly string[], 
 ];
 for (const [name, allowed, surprises] of surprising)
   test(`the removal of ${name} must ${surprises ? '' : 'not '}be asked about${allowed.length === 0 ? '' : ` where ${allowed.join()} is allowed`}`, () =>
-    assert.deepEqual(findUnexpectedRemovals({ ...emptySet, removals: [name] }, '6.14.8-2-pve', allowed), surprises ? [name] : []));
+    assert.deepEqual(findUnexpectedRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve', allowed), surprises ? [name] : []));

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { compareVersions, getMajorVersion, getUpstreamVersion } from '../../../src/model/packages/version.ts';
 import { assertProperty } from '../../property.ts';
-import { without } from '../../installed.ts';
+import { skipUnlessInstalled } from '../../required-programs.ts';
 
 /** Each pair was verified with `dpkg --compare-versions A lt B`. */
 const older: readonly [a: string, b: string][] = [
@@ -61,7 +61,7 @@ test('sorts a tilde before the version it follows, and a plus sign after it', ()
   );
 });
 
-test('agrees with dpkg', { skip: without('dpkg') }, () => {
+test('agrees with dpkg', { skip: skipUnlessInstalled('dpkg') }, () => {
   assertProperty(
     fc.property(version, version, (a, b) => {
       const order = compareVersions(a, b);

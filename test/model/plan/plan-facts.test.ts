@@ -9,35 +9,48 @@ import {
 } from '../../../src/model/plan/plan-facts.ts';
 import type { MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { ExporterRef, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
-import { machineStep, machineTrack, nodeStep, nodeTrack, packagesOf, planOf } from '../../plan-builders.ts';
+import {
+  buildMachineStep,
+  buildTestMachinePlan,
+  buildNodeStep,
+  buildTestNodePlan,
+  buildPackageSet,
+  buildTestPlan,
+} from '../../plan-builders.ts';
 
 const GiB = 1024 ** 3;
 const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 8 * GiB } as const;
 const kernel = { name: 'proxmox-kernel-6.17', to: '6.17.4-2', origin: 'Proxmox' };
 
 const devicePlan = (device: Partial<NetworkDeviceRef>, more: Partial<MachinePlan> = {}): MachinePlan => {
-  const step = { ...machineStep('unifi:restart'), device: { controller: 'network', mac: '74:ac:b9:00:00:02', model: 'U7PG2', ...device } };
-  return machineTrack({ node: 'attic', steps: [step], ...more });
+  const step = {
+    ...buildMachineStep('unifi:restart'),
+    device: { controller: 'network', mac: '74:ac:b9:00:00:02', model: 'U7PG2', ...device },
+  };
+  return buildTestMachinePlan({ node: 'attic', steps: [step], ...more });
 };
 const exporterPlan = (flags: ExporterRef['flags']): MachinePlan => {
-  const step = { ...machineStep('exporters:settings'), exporter: { kind: 'node', on: 'nas', name: 'nas', flags } } as const;
-  return machineTrack({ node: 'exporter', steps: [step] });
+  const step = { ...buildMachineStep('exporters:settings'), exporter: { kind: 'node', on: 'nas', name: 'nas', flags } } as const;
+  return buildTestMachinePlan({ node: 'exporter', steps: [step] });
 };
 
-const fullPlan = planOf({
+const fullPlan = buildTestPlan({
   tracks: [
-    nodeTrack({
-      steps: [nodeStep('drain'), nodeStep('upgrade'), nodeStep('reboot', { by: 'quick', expectedKernel: '6.17.2-1-pve' })],
-      set: packagesOf({ changes: [...packagesOf().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
+    buildTestNodePlan({
+      steps: [buildNodeStep('drain'), buildNodeStep('upgrade'), buildNodeStep('reboot', { by: 'quick', expectedKernel: '6.17.2-1-pve' })],
+      set: buildPackageSet({ changes: [...buildPackageSet().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
       rebootReasons: ['a new kernel', 'libc6'],
       drained: true,
       guests: [db, { vmid: 103, title: 'ct 103 (ca)', way: 'shutdown' }],
     }),
-    nodeTrack({ node: 'pve1', steps: [nodeStep('upgrade'), nodeStep('reboot')] }),
+    buildTestNodePlan({ node: 'pve1', steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }),
   ],
   machines: [
-    machineTrack({ steps: [machineStep('guests:upgrade'), machineStep('guests:restart')], set: packagesOf({ removals: ['libold2'] }) }),
-    machineTrack({ node: 'web', steps: [machineStep('certificates:issue')], gets: ['a new certificate'] }),
+    buildTestMachinePlan({
+      steps: [buildMachineStep('guests:upgrade'), buildMachineStep('guests:restart')],
+      set: buildPackageSet({ removals: ['libold2'] }),
+    }),
+    buildTestMachinePlan({ node: 'web', steps: [buildMachineStep('certificates:issue')], gets: ['a new certificate'] }),
     devicePlan({ version: '7.2', installedVersion: '7.1' }),
     devicePlan({ version: '7.2' }, { node: 'cellar' }),
     devicePlan({ isAway: true }, { node: 'garden' }),
@@ -46,11 +59,11 @@ const fullPlan = planOf({
   ],
   left: [{ subject: 'pve3', why: 'it does not answer' }],
 });
-const emptyPlan = planOf({ tracks: [] });
+const emptyPlan = buildTestPlan({ tracks: [] });
 const describe = (before: Plan, after: Plan) => diffPlans(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
 
 test('computes stable digests, so that a digest from a script or a notification stays valid', () => {
-  assert.deepEqual([emptyPlan, planOf(), fullPlan].map(computePlanDigest), ['a678d9cef885', 'e1ff2239af0f', '5221a296efdc']);
+  assert.deepEqual([emptyPlan, buildTestPlan(), fullPlan].map(computePlanDigest), ['a678d9cef885', 'e1ff2239af0f', '5221a296efdc']);
 });
 
 test('lists every fact of a plan, machine by machine', () => {
@@ -90,9 +103,9 @@ test('lists every fact of a plan, machine by machine', () => {
 });
 
 test('lists what is gone before what is new, for each machine, and nothing that both plans have', () => {
-  const before = planOf({ tracks: [nodeTrack(), nodeTrack({ node: 'pve1' })] });
-  const set = packagesOf({ changes: [kernel] });
-  assert.deepEqual(describe(before, planOf({ tracks: [nodeTrack({ set }), nodeTrack({ node: 'pve1', set })] })), [
+  const before = buildTestPlan({ tracks: [buildTestNodePlan(), buildTestNodePlan({ node: 'pve1' })] });
+  const set = buildPackageSet({ changes: [kernel] });
+  assert.deepEqual(describe(before, buildTestPlan({ tracks: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve1', set })] })), [
     'gone: pve2: nano from 8.4-1 to 8.4-2',
     'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
     'gone: pve1: nano from 8.4-1 to 8.4-2',
@@ -101,9 +114,9 @@ test('lists what is gone before what is new, for each machine, and nothing that 
 });
 
 const variant = (node: Partial<NodePlan> = {}, machine: Partial<MachinePlan> = {}, more: Partial<Plan> = {}): Plan =>
-  planOf({
-    tracks: [nodeTrack({ guests: [db], ...node })],
-    machines: [machineTrack({ set: packagesOf(), ...machine })],
+  buildTestPlan({
+    tracks: [buildTestNodePlan({ guests: [db], ...node })],
+    machines: [buildTestMachinePlan({ set: buildPackageSet(), ...machine })],
     left: [{ subject: 'pve3', why: 'it does not answer' }],
     ...more,
   });
@@ -112,15 +125,19 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packa
   ['the time of the plan', variant({}, {}, { takenAtMs: 1 }), 'nothing'],
   ['the reason why a machine is skipped', variant({}, {}, { left: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
   ['the target of a guest', variant({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve1', bytes: 1 }] }), 'nothing'],
-  ['a package of a node', variant({ set: packagesOf({ changes: [kernel] }) }), 'packages only'],
-  ['a removal on a node', variant({ set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
-  ['a package that is kept back', variant({ set: packagesOf({ keptBack: ['libc6'] }) }), 'packages only'],
+  ['a package of a node', variant({ set: buildPackageSet({ changes: [kernel] }) }), 'packages only'],
+  ['a removal on a node', variant({ set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
+  ['a package that is kept back', variant({ set: buildPackageSet({ keptBack: ['libc6'] }) }), 'packages only'],
   ['the description of what a guest gets', variant({}, { gets: ['one package'] }), 'nothing'],
   ['an expected reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
-  ['a package of a guest', variant({}, { set: packagesOf({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
-  ['a removal in a guest', variant({}, { set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
-  ['a reboot of a node', variant({ steps: [nodeStep('upgrade'), nodeStep('reboot')] }), 'more than packages'],
-  ['a restart of a guest', variant({}, { steps: [machineStep('guests:upgrade'), machineStep('guests:restart')] }), 'more than packages'],
+  ['a package of a guest', variant({}, { set: buildPackageSet({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
+  ['a removal in a guest', variant({}, { set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
+  ['a reboot of a node', variant({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }), 'more than packages'],
+  [
+    'a restart of a guest',
+    variant({}, { steps: [buildMachineStep('guests:upgrade'), buildMachineStep('guests:restart')] }),
+    'more than packages',
+  ],
   ['a drain', variant({ drained: true }), 'more than packages'],
   ['a shutdown instead of a migration', variant({ guests: [{ ...db, way: 'shutdown' }] }), 'more than packages'],
   ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
@@ -134,12 +151,12 @@ for (const [change, plan, result] of variants)
     assert.equal(differsInPackagesOnly(variant(), plan), result !== 'more than packages');
   });
 
-const withMachine = (machine: MachinePlan) => planOf({ machines: [machine] });
+const withMachine = (machine: MachinePlan) => buildTestPlan({ machines: [machine] });
 const withReboot = (step: { by?: 'soft' | 'quick'; expectedKernel?: string }, reason = 'libc6') =>
-  planOf({ tracks: [nodeTrack({ steps: [nodeStep('reboot', step)], rebootReasons: [reason] })] });
+  buildTestPlan({ tracks: [buildTestNodePlan({ steps: [buildNodeStep('reboot', step)], rebootReasons: [reason] })] });
 const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1' }));
 const certificate = (kind: 'issue' | 'prove', gets: string) =>
-  withMachine(machineTrack({ node: 'web', steps: [machineStep(`certificates:${kind}`)], gets: [gets] }));
+  withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], gets: [gets] }));
 
 const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
   ['the wording of a reboot reason', withReboot({}), withReboot({}, 'libc6 was upgraded'), 'nothing'],
@@ -166,10 +183,10 @@ for (const [change, before, after, result] of pairs)
   });
 
 test('matches a plan by its digest, or by the plan that an earlier release saved under another digest', () => {
-  assert.equal(matchesPlan({ digest: 'e1ff2239af0f' }, planOf()), true);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: planOf() }, planOf()), true);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2' }, planOf()), false);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: planOf() }, fullPlan), false);
+  assert.equal(matchesPlan({ digest: 'e1ff2239af0f' }, buildTestPlan()), true);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, buildTestPlan()), true);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2' }, buildTestPlan()), false);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, fullPlan), false);
 });
 
 test('gives the unrounded form of a difference for the JSON output', () => {
@@ -182,24 +199,25 @@ test('gives the unrounded form of a difference for the JSON output', () => {
 });
 
 test('accepts a machine without steps', () => {
-  assert.equal(diffPlans(planOf(), withMachine(machineTrack({ steps: [] }))).at(-1)?.what, 'steps: ');
+  assert.equal(diffPlans(buildTestPlan(), withMachine(buildTestMachinePlan({ steps: [] }))).at(-1)?.what, 'steps: ');
 });
 
 test('treats a plan without machines like one with an empty list of them', () => {
-  assert.equal(differsInPackagesOnly(planOf(), planOf({ machines: [] })), true);
+  assert.equal(differsInPackagesOnly(buildTestPlan(), buildTestPlan({ machines: [] })), true);
 });
 
 test('describes up to five differences and counts the rest', () => {
-  const removing = (names: string) => planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: names.split(' ') }) })] });
+  const removing = (names: string) =>
+    buildTestPlan({ tracks: [buildTestNodePlan({ set: buildPackageSet({ removals: names.split(' ') }) })] });
   const five = 'new: pve2: removes a; new: pve2: removes b; new: pve2: removes c; new: pve2: removes d; new: pve2: removes e';
-  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a')), 'new: pve2: removes a');
-  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a b c d e')), five);
-  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a b c d e f')), `${five}; and 1 more`);
+  assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a')), 'new: pve2: removes a');
+  assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a b c d e')), five);
+  assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a b c d e f')), `${five}; and 1 more`);
 });
 
 test('says so when the earlier plan is not kept', () => {
   assert.equal(
-    describePlanDifferences('0123456789ab', undefined, planOf()),
+    describePlanDifferences('0123456789ab', undefined, buildTestPlan()),
     'plan 0123456789ab was not found on this node; the current plan is e1ff2239af0f',
   );
 });

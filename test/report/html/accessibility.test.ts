@@ -5,10 +5,10 @@ import { renderHtmlReport } from '../../../src/report/html/html-report.ts';
 import { buildRunReport, type RunReport } from '../../../src/report/run-report/run-report.ts';
 import { launchBrowser, openTab } from '../../web/browser.ts';
 import { runAxe, type AxeResult } from './axe.ts';
-import { without } from '../../installed.ts';
+import { skipUnlessInstalled } from '../../required-programs.ts';
 import { sampleRuns } from '../sample-runs.ts';
 
-const skip = without('chromium');
+const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
 before(async () => {
   if (skip === false) shared = await launchBrowser();

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { without } from '../../installed.ts';
-import { Screen } from '../../screen.ts';
+import { skipUnlessInstalled } from '../../required-programs.ts';
+import { TmuxTerminal } from '../../tmux-terminal.ts';
 
 const service = fileURLToPath(new URL('service-here.ts', import.meta.url));
 const program = fileURLToPath(new URL('follow-here.ts', import.meta.url));
@@ -13,7 +13,7 @@ const shared = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
 after(() => rm(shared, { recursive: true, force: true }));
 
 /** The service, and who follows it, in one terminal. */
-async function open(screen: Screen, columns: number, rows: number, folder: string, env: string): Promise<void> {
+async function open(screen: TmuxTerminal, columns: number, rows: number, folder: string, env: string): Promise<void> {
   const node = `'${process.execPath}' --import ./test/plain.mjs`;
   await screen.runs(
     columns,
@@ -27,7 +27,7 @@ const titles = /^node +step +elapsed +guests +(expected )?end$/m;
 const running = /^prod: running/m;
 
 /** One whole frame and nothing beside it, once the view has followed the terminal's new size: while it is being painted, the old one is still below. */
-async function oneFrame(screen: Screen, columns: number, ...patterns: readonly RegExp[]): Promise<string> {
+async function oneFrame(screen: TmuxTerminal, columns: number, ...patterns: readonly RegExp[]): Promise<string> {
   const noLineTooWide = new RegExp(`(?<![^])(?![^]*^.{${columns},}$)`, 'm');
   return screen.shows(noLineTooWide, ...[running, titles].map(onlyOnce), ...patterns);
 }
@@ -42,9 +42,9 @@ for (const [from, to] of [
 ] as const)
   test(
     `status --follow of a service with its state folder must stand in a real terminal of ${from} columns, and when it becomes one of ${to}`,
-    { skip: without('tmux') },
+    { skip: skipUnlessInstalled('tmux') },
     async () => {
-      const screen = new Screen();
+      const screen = new TmuxTerminal();
       const folder = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
       await open(screen, from, 24, folder, from === 80 ? 'NO_COLOR=1' : '');
       try {
@@ -76,8 +76,8 @@ for (const [from, to] of [
     },
   );
 
-test('^C must end the watching alone, and bring back what was on the screen', { skip: without('tmux') }, async () => {
-  const screen = new Screen();
+test('^C must end the watching alone, and bring back what was on the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
+  const screen = new TmuxTerminal();
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
   await open(screen, 100, 12, folder, 'echo before;');
   try {
@@ -96,8 +96,8 @@ test('^C must end the watching alone, and bring back what was on the screen', { 
 
 const demo = `'${process.execPath}' --import ./test/plain.mjs src/main.ts demo`;
 
-test('the demo must leave its summary on the screen, and nothing of its view', { skip: without('tmux') }, async () => {
-  const screen = new Screen();
+test('the demo must leave its summary on the screen, and nothing of its view', { skip: skipUnlessInstalled('tmux') }, async () => {
+  const screen = new TmuxTerminal();
   await screen.runs(100, 30, `${demo} --speed 600`);
   try {
     await screen.shows(/^prod: running/m, titles);
@@ -108,8 +108,8 @@ test('the demo must leave its summary on the screen, and nothing of its view', {
   }
 });
 
-test('^C must end the demo and bring back what was on the screen', { skip: without('tmux') }, async () => {
-  const screen = new Screen();
+test('^C must end the demo and bring back what was on the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
+  const screen = new TmuxTerminal();
   await screen.runs(100, 30, `echo before; ${demo}`);
   try {
     await screen.shows(/^prod: running/m);

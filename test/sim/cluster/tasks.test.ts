@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { findFailureCause } from '../../../src/clients/core/failure-cause.ts';
 import type { Argv } from '../../../src/ports/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
-import { recording } from '../../recorded.ts';
+import { readRecording } from '../../recorded.ts';
 import { createTestWorld } from '../test-world.ts';
 
 /** Runs a command in a transient unit and returns the unit's journal once it has finished. */
@@ -20,7 +20,7 @@ async function journalOf(argv: Argv, before: (world: ReturnType<typeof createTes
 
 /** The user and message of each task line in the recorded cluster log. */
 const recorded = [
-  ...recording('pve-9.2-unread', 'pmxcfs-clusterlog').stdout.matchAll(/"user": "([^"]+)", "msg": "((?:starting|end) task [^"]+)"/g),
+  ...readRecording('pve-9.2-unread', 'pmxcfs-clusterlog').stdout.matchAll(/"user": "([^"]+)", "msg": "((?:starting|end) task [^"]+)"/g),
 ];
 const shapeOf = (line: string) =>
   line

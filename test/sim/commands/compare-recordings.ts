@@ -4,8 +4,8 @@ import { runSimulatedCommand } from '../../../sim/commands/index.ts';
 import type { Argv } from '../../../src/ports/shell.ts';
 import type { GuestSpec, OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import { GiB, MiB } from '../../../sim/world/spec.ts';
-import type { Recording } from '../../recorded.ts';
-import { recording, recordingNames } from '../../recorded.ts';
+import type { CommandRecording } from '../../recorded.ts';
+import { readRecording, listRecordingNames } from '../../recorded.ts';
 import { createTestWorld } from '../test-world.ts';
 import type { TestWorld } from '../test-world.ts';
 
@@ -43,12 +43,12 @@ export interface RecordingComparison {
  *
  * @throws If no folder does.
  */
-export function loadRecordingByName(name: string): Recording {
+export function loadRecordingByName(name: string): CommandRecording {
   const version = ['pve-9.2', 'pve-9.2-unread', 'debian-12', 'kexec', 'guests', 'appliances'].find((folder) =>
-    recordingNames(folder).has(name),
+    listRecordingNames(folder).has(name),
   );
   if (version === undefined) throw new Error(`there is no recording ${name}`);
-  return recording(version, name);
+  return readRecording(version, name);
 }
 
 /** The VMID of the container that hosts the operating system under test. */

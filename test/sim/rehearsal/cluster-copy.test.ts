@@ -8,7 +8,7 @@ import type { Scenario } from '../../../sim/scenario/scenario.ts';
 import { GiB, type NodeSpec, type WorldSpec } from '../../../sim/world/spec.ts';
 import { planSimulatedCluster, listCopyDifferences } from '../../../sim/rehearsal/compare-plans.ts';
 import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
-import { config, guest, ha, hostFacts, node, quorum, cluster, service, snapshot, storage, volume } from '../../builders.ts';
+import { config, guest, ha, hostFacts, node, quorum, cluster, service, clusterState, storage, volume } from '../../builders.ts';
 
 const plain = { width: 100, colour: false };
 
@@ -253,22 +253,22 @@ function scenarioOn(world: WorldSpec, policy: ReturnType<typeof config>): Scenar
   return { file: 'x', intent: 'x', world, ownNode: 'pve1', only: [], seed: 0, config: policy, do: [], expect: { run: 'finished' } };
 }
 
-const said: readonly (readonly [what: string, seen: ReturnType<typeof snapshot>, text: RegExp])[] = [
+const said: readonly (readonly [what: string, seen: ReturnType<typeof clusterState>, text: RegExp])[] = [
   [
     'a node that did not answer',
-    snapshot({
+    clusterState({
       nodes: [node('pve1'), node('pve2', { online: false, host: { answered: false, code: 'unreachable', why: 'no route' } }), node('pve3')],
     }),
     /^pve2: its packages, kernels and memory, because it did not respond \(no route\)$/,
   ],
   [
     'a fact that could not be read',
-    snapshot({ nodes: [node('pve1', { facts: hostFacts({ kernel: unknownValue('no /boot') }) }), node('pve2'), node('pve3')] }),
+    clusterState({ nodes: [node('pve1', { facts: hostFacts({ kernel: unknownValue('no /boot') }) }), node('pve2'), node('pve3')] }),
     /^pve1: its kernels \(no \/boot\); a default is assumed$/,
   ],
   [
     'packages kept back',
-    snapshot({
+    clusterState({
       nodes: [
         node('pve1', { facts: { pending: knownValue({ changes: [], removals: [], keptBack: ['linux-image'] }) } }),
         node('pve2'),
@@ -279,22 +279,22 @@ const said: readonly (readonly [what: string, seen: ReturnType<typeof snapshot>,
   ],
   [
     'running tasks',
-    snapshot({ tasks: knownValue([{ upid: 'U', node: 'pve2', type: 'vzdump', id: '101', user: 'root@pam', startedAtS: 1 }]) }),
+    clusterState({ tasks: knownValue([{ upid: 'U', node: 'pve2', type: 'vzdump', id: '101', user: 'root@pam', startedAtS: 1 }]) }),
     /^tasks that are currently running \(vzdump on pve2\)$/,
   ],
   [
     'a guest of an odd state',
-    snapshot({ guests: [guest(101, { status: knownValue({ kind: 'odd', word: 'io-error' }) })] }),
+    clusterState({ guests: [guest(101, { status: knownValue({ kind: 'odd', word: 'io-error' }) })] }),
     /^vm 101: its state io-error; it is simulated as paused$/,
   ],
   [
     'a guest nobody knows the state of',
-    snapshot({ guests: [guest(101, { status: unknownValue('silence') })] }),
+    clusterState({ guests: [guest(101, { status: unknownValue('silence') })] }),
     /^vm 101: whether it runs on pve1 \(silence\); it is simulated as stopped$/,
   ],
   [
     'HA rules',
-    snapshot({
+    clusterState({
       ha: knownValue(ha([service('vm:101', 'pve1')])),
       guests: [guest(101, { ha: { requested: 'started', crmState: 'started' } })],
     }),
@@ -302,12 +302,12 @@ const said: readonly (readonly [what: string, seen: ReturnType<typeof snapshot>,
   ],
   [
     'votes set by hand',
-    snapshot({ membership: cluster({ ...quorum([node('pve1'), node('pve2'), node('pve3')]), threshold: 1 }) }),
+    clusterState({ membership: cluster({ ...quorum([node('pve1'), node('pve2'), node('pve3')]), threshold: 1 }) }),
     /^the current quorum threshold of 1; the simulation uses 2/,
   ],
   [
     'sizes of local disks',
-    snapshot({
+    clusterState({
       storages: [storage('pve1', 'local-lvm')],
       guests: [guest(101, { configFacts: { volumes: [volume('scsi0', 'local-lvm')] } })],
     }),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runPreflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
-import { savedSeed } from '../../seed-runs.ts';
+import { serializeSeedAsScenario } from '../../seed-runs.ts';
 import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
 import { runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal } from '../../../sim/rehearsal/rehearse.ts';
 import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
@@ -136,7 +136,10 @@ test('reports a replay that does not end as the file expects', async () => {
 });
 
 test('a saved seed must be replayed with a person who stops the guest that a pause names', async () => {
-  const { rehearsed, problems } = await runRehearsal(await prepareScenarioRehearsal(savedSeed(52), 'seed-52.yaml', undefined), noFault);
+  const { rehearsed, problems } = await runRehearsal(
+    await prepareScenarioRehearsal(serializeSeedAsScenario(52), 'seed-52.yaml', undefined),
+    noFault,
+  );
   assert.deepEqual([rehearsed.end.kind, problems], ['finished', []]);
 });
 

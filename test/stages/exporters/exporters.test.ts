@@ -18,10 +18,10 @@ import type { HttpResponse } from '../../../src/ports/http.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { findExporterPortConflict } from '../../../src/stages/exporters/exporter-state.ts';
 import { findScrapeProblem } from '../../../src/stages/exporters/scrape-status.ts';
-import { answerOf, recording } from '../../recorded.ts';
+import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../../clients/command-results.ts';
 
-const recorded = (name: string) => answerOf(recording('appliances', name));
+const recorded = (name: string) => toCommandResult(readRecording('appliances', name));
 const shipped = recorded('exporter-defaults-node').stdout;
 const address = { 'web.listen-address': '192.0.2.5:9100' };
 

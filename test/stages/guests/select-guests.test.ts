@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { selectGuestsToPatch } from '../../../src/stages/guests/select-guests.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import { config, guest, snapshot } from '../../builders.ts';
+import { config, guest, clusterState } from '../../builders.ts';
 
 const named = (patch: Readonly<Record<string, string>>, ...guests: ReturnType<typeof guest>[]) =>
-  selectGuestsToPatch(config({ guests: { patch } }), snapshot({ guests: knownValue(guests) }));
+  selectGuestsToPatch(config({ guests: { patch } }), clusterState({ guests: knownValue(guests) }));
 
 test('selects a guest only by its exact VMID and name', () => {
   const guests = [guest(101, { name: 'web' }), guest(1010, { name: 'web' }), guest(102, { name: 'web2' })];
@@ -54,7 +54,7 @@ test('selects guests by patch_tags and excludes them by never_patch_tags', () =>
     guest(104, { name: 'other', tags: ['weekly-not'] }),
   ];
   const wanted = config({ guests: { patch: { 103: 'mail' }, patch_tags: ['weekly'], never_patch_tags: ['by-hand'] } });
-  const found = selectGuestsToPatch(wanted, snapshot({ guests: knownValue(guests) }));
+  const found = selectGuestsToPatch(wanted, clusterState({ guests: knownValue(guests) }));
   assert.deepEqual(
     found.machines.map((machine) => machine.guest?.vmid),
     [101],

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterResourcesQuery, parseGuestStatus } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
 const command = 'pvesh get /cluster/resources --output-format json';
 
 function rowsOf(name: string): unknown[] {
-  return JSON.parse(recording('pve-9.2', name).stdout) as unknown[];
+  return JSON.parse(readRecording('pve-9.2', name).stdout) as unknown[];
 }
 
 test('guests, nodes and storages are told apart and sorted; what else there is does not disturb', () => {
-  const { guests, nodes, storages } = clusterResourcesQuery.parse(answerOf(recording('pve-9.2', 'stale-10s-resources')), 'pve1');
+  const { guests, nodes, storages } = clusterResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', 'stale-10s-resources')), 'pve1');
   assert.deepEqual(
     guests.map((guest) => guest.vmid),
     [100, 101, 102, 103, 104, 105, 106],

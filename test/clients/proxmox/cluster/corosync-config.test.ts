@@ -4,12 +4,12 @@ import { CommandFailedError } from '../../../../src/clients/core/command.ts';
 import { configuredVotesQuery, corosyncConfigQuery } from '../../../../src/clients/proxmox/cluster/corosync-config.ts';
 import { readClusterMembers } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import type { Shell } from '../../../../src/ports/shell.ts';
-import { recording } from '../../../recorded.ts';
+import { readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed, said } from '../../command-results.ts';
 
 const [shared, local] = ['/etc/pve/corosync.conf', '/etc/corosync/corosync.conf'];
 const command = `grep -H . ${shared} ${local}`;
-const recorded = recording('pve-9.2', 'cat-corosync-conf').stdout;
+const recorded = readRecording('pve-9.2', 'cat-corosync-conf').stdout;
 
 /** Formats a file as grep prints it, with its path before every non-empty line. */
 function grepped(path: string, text: string): string {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterMembersQuery, guestLocationsQuery } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
 test('a cluster names the own node and every member with id, address and presence', () => {
-  assert.deepEqual(clusterMembersQuery.parse(answerOf(recording('pve-9.2', 'q-pve3off-members')), 'pve1'), {
+  assert.deepEqual(clusterMembersQuery.parse(toCommandResult(readRecording('pve-9.2', 'q-pve3off-members')), 'pve1'), {
     kind: 'cluster',
     ownNode: 'pve1',
     name: 'testclu',
@@ -20,7 +20,7 @@ test('a cluster names the own node and every member with id, address and presenc
 });
 
 test('a cluster without quorum says so', () => {
-  const members = clusterMembersQuery.parse(answerOf(recording('pve-9.2', 'q-noquorum-members')), 'pve1');
+  const members = clusterMembersQuery.parse(toCommandResult(readRecording('pve-9.2', 'q-noquorum-members')), 'pve1');
   assert.ok(members.kind === 'cluster' && !members.quorate);
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../../src/clients/core/command.ts';
 import { parseQuorumStatus, buildQuorumFacts, quorumQuery } from '../../../../src/clients/proxmox/cluster/quorum.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed, source } from '../../command-results.ts';
 
 /** This follows the format of corosync-quorumtool. It is hand-written because no recording has a quorum device. */
@@ -44,7 +44,7 @@ const none = { kind: 'none' } as const;
 const connected = { kind: 'configured', state: 'Connected' } as const;
 
 test('a healthy cluster is read with votes, threshold and members', () =>
-  assert.deepEqual(quorumQuery.parse(answerOf(recording('pve-9.2', 'corosync-quorumtool-s-3nodes')), 'pve2'), {
+  assert.deepEqual(quorumQuery.parse(toCommandResult(readRecording('pve-9.2', 'corosync-quorumtool-s-3nodes')), 'pve2'), {
     quorate: true,
     expectedVotes: 3,
     totalVotes: 3,
@@ -58,15 +58,18 @@ test('a healthy cluster is read with votes, threshold and members', () =>
   }));
 
 test('exit code 2 is the full answer of a node without quorum', () => {
-  const status = quorumQuery.parse(answerOf(recording('pve-9.2', 'q-noquorum-quorumtool-s')), 'pve1');
+  const status = quorumQuery.parse(toCommandResult(readRecording('pve-9.2', 'q-noquorum-quorumtool-s')), 'pve1');
   assert.deepEqual([status.quorate, status.expectedVotes, status.totalVotes, status.threshold, status.flags], [false, 3, 1, 2, []]);
 });
 
 test('a node whose corosync does not run gives no answer', () =>
-  assert.throws(() => quorumQuery.parse(answerOf(recording('pve-9.2', 'corostop-pve2-own-quorumtool')), 'pve2'), CommandFailedError));
+  assert.throws(
+    () => quorumQuery.parse(toCommandResult(readRecording('pve-9.2', 'corostop-pve2-own-quorumtool')), 'pve2'),
+    CommandFailedError,
+  ));
 
 test('the hexadecimal form means the same', () => {
-  const status = quorumQuery.parse(answerOf(recording('pve-9.2', 'pvecm-status-3nodes')), 'pve1');
+  const status = quorumQuery.parse(toCommandResult(readRecording('pve-9.2', 'pvecm-status-3nodes')), 'pve1');
   assert.deepEqual(
     status.members.map((member) => member.nodeId),
     [1, 2, 3],

@@ -15,7 +15,7 @@ import { knownValue, unknownValue, valueOrDefault } from '../../../../src/model/
 import { createSimShell } from '../../../../sim/runtime/shell.ts';
 import { GiB } from '../../../../sim/world/spec.ts';
 import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../../sim/world/presets.ts';
-import { answerOf, recordedShell, recording, recordings } from '../../../recorded.ts';
+import { toCommandResult, createReplayShell, readRecording, readRecordings } from '../../../recorded.ts';
 import { createTestWorld } from '../../../sim/test-world.ts';
 import { parsed } from '../../command-results.ts';
 
@@ -28,7 +28,7 @@ const grepped = (path: string, text: string) =>
 
 for (const version of ['pve-8-files', 'pve-9-files'])
   test(`what the files of ${version} say is what Proxmox VE itself made of them in the same moment`, async () => {
-    const own = { shell: recordedShell(recordings(version)), host: { name: 'pve1', own: true } };
+    const own = { shell: createReplayShell(readRecordings(version)), host: { name: 'pve1', own: true } };
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
     // In the release 9 recording, guest 106 has no status row, so only its config shows that it is a template.
     const guests = ofPvesh.guests.map((row) => (row.vmid === 106 ? { ...row, template: true } : row));
@@ -36,7 +36,10 @@ for (const version of ['pve-8-files', 'pve-9-files'])
   });
 
 test('what three real nodes broadcast is read with the second in which it was written', () => {
-  const { guests, nodes, storages } = statusBroadcastQuery.parse(answerOf(recording('pve-9.2', 'pmxcfs-rrd-three-nodes')), 'pve1');
+  const { guests, nodes, storages } = statusBroadcastQuery.parse(
+    toCommandResult(readRecording('pve-9.2', 'pmxcfs-rrd-three-nodes')),
+    'pve1',
+  );
   assert.deepEqual([...guests.keys()].sort(), [100, 101, 102, 103]);
   assert.deepEqual(guests.get(101), {
     writtenAtS: 1_797_607_463,

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { parseQmGuestExec, parseAgentSocketOutput, buildAgentSocketCommand } from '../../../../src/clients/proxmox/guests/guest-agent.ts';
-import { serveAgent, type Agent } from '../../../guest-agent-server.ts';
+import { startGuestAgentServer, type FakeGuestAgent } from '../../../guest-agent-server.ts';
 
-async function exec(refuses: NonNullable<Agent['refuses']>, deadlineMs = 60_000) {
+async function exec(refuses: NonNullable<FakeGuestAgent['refuses']>, deadlineMs = 60_000) {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-agent-'));
   let starts = 0;
   const run = () => Promise.resolve({ exitCode: 0, stdout: `start ${++starts}`, stderr: '' });
-  const agent = await serveAgent(join(folder, '105.qga'), { run, answers: () => true, refuses });
+  const agent = await startGuestAgentServer(join(folder, '105.qga'), { run, answers: () => true, refuses });
   try {
     const { argv, stdin } = buildAgentSocketCommand(105, ['true'], { effect: 'changes', deadlineMs }, 1000);
     const [program = '', ...args] = argv.map((word) => word.replace('/var/run/qemu-server', folder));
@@ -27,7 +27,7 @@ async function exec(refuses: NonNullable<Agent['refuses']>, deadlineMs = 60_000)
 }
 
 /** The agent freezes at the first `command` and stays frozen for this many requests. */
-function frozenFrom(command: string, requests: number): NonNullable<Agent['refuses']> {
+function frozenFrom(command: string, requests: number): NonNullable<FakeGuestAgent['refuses']> {
   let seen = 0;
   return (asked) => {
     if (asked !== 'guest-sync' && (seen > 0 || asked === command)) seen += 1;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseQmGuestExec } from '../../../../src/clients/proxmox/guests/guest-agent.ts';
-import { answerOf, recording, recordings } from '../../../recorded.ts';
+import { toCommandResult, readRecording, readRecordings } from '../../../recorded.ts';
 
-const said = (name: string) => parseQmGuestExec(answerOf(recording('pve-9.2-guests', `qm-guest-exec-${name}`)));
+const said = (name: string) => parseQmGuestExec(toCommandResult(readRecording('pve-9.2-guests', `qm-guest-exec-${name}`)));
 
 test("a program's own exit code and both its outputs must be told, whatever qm ended with", () => {
   assert.deepEqual(said('exit3'), { kind: 'ended', answer: { exitCode: 3, stdout: 'out\n', stderr: 'err\n', tookMs: 0 } });
@@ -23,12 +23,12 @@ for (const [name, why] of [
   test(`nothing was run where qm says: ${why}`, () => assert.deepEqual(said(name), { kind: 'refused', why }));
 
 test('output that the agent has cut must not be taken for all of it', () => {
-  const text = recording('pve-9.2-guests', 'qm-guest-exec-success').stdout.replace('"out-truncated" : 0', '"out-truncated" : 1');
+  const text = readRecording('pve-9.2-guests', 'qm-guest-exec-success').stdout.replace('"out-truncated" : 0', '"out-truncated" : 1');
   assert.deepEqual(parseQmGuestExec({ exitCode: 0, stdout: text, stderr: '', tookMs: 0 }), { kind: 'cut' });
 });
 
 test('every recording must be understood', () => {
-  const all = recordings('pve-9.2-guests').filter(({ command }) => /qm guest exec /.test(command));
+  const all = readRecordings('pve-9.2-guests').filter(({ command }) => /qm guest exec /.test(command));
   assert.ok(all.length >= 14);
-  for (const one of all) assert.ok(parseQmGuestExec(answerOf(one)), one.name);
+  for (const one of all) assert.ok(parseQmGuestExec(toCommandResult(one)), one.name);
 });

@@ -8,7 +8,7 @@ import {
   type GuestConfigFile,
 } from '../../../../src/clients/proxmox/guests/guest-config.ts';
 import type { GuestConfig, GuestKind } from '../../../../src/model/guests/guest.ts';
-import { recording } from '../../../recorded.ts';
+import { readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
 const base = '/etc/pve/nodes';
@@ -20,7 +20,7 @@ function volume(kind: GuestKind, line: string): unknown {
 }
 
 test('a config of a real VM gives its disks, bridges and processor', () => {
-  const lines = recording('pve-9.2', 'qm-config-100').stdout.split('\n');
+  const lines = readRecording('pve-9.2', 'qm-config-100').stdout.split('\n');
   const expected: GuestConfig = {
     volumes: [
       { key: 'scsi0', storage: 'shared', volume: 'shared:100/vm-100-disk-0.qcow2', use: 'disk', declaredShared: false, bytes: 1024 ** 3 },
@@ -35,7 +35,7 @@ test('a config of a real VM gives its disks, bridges and processor', () => {
 });
 
 test('a config of a real container gives its root volume and bridge', () => {
-  const config = parseGuestConfig('lxc', recording('pve-9.2', 'pct-config-200').stdout.split('\n'));
+  const config = parseGuestConfig('lxc', readRecording('pve-9.2', 'pct-config-200').stdout.split('\n'));
   assert.deepEqual(config.volumes, [
     { key: 'rootfs', storage: 'shared', volume: 'shared:200/vm-200-disk-0.raw', use: 'disk', declaredShared: false, bytes: 1024 ** 3 },
   ]);

@@ -9,7 +9,7 @@ import {
   guestShutdownArgv,
   guestStartArgv,
 } from '../../../../src/clients/proxmox/guests/qm-pct.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
 const vm = (vmid: number) => ({ kind: 'qemu', vmid }) as const;
@@ -33,10 +33,12 @@ const cases: readonly (readonly [obligation: string, name: string, expected: unk
   ['a VM that moved away is not here any more', 'qm-status-100-after-mig-src', { kind: 'not-here' }],
 ];
 for (const [obligation, name, expected] of cases)
-  test(obligation, () => assert.deepEqual(guestStatusQuery(vm(100)).parse(answerOf(recording('pve-9.2', name)), 'pve1'), expected));
+  test(obligation, () =>
+    assert.deepEqual(guestStatusQuery(vm(100)).parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1'), expected),
+  );
 
 test('a container is read alike', () => {
-  assert.deepEqual(guestStatusQuery(ct(200)).parse(answerOf(recording('pve-9.2', 'pct-status-200-v')), 'pve1'), {
+  assert.deepEqual(guestStatusQuery(ct(200)).parse(toCommandResult(readRecording('pve-9.2', 'pct-status-200-v')), 'pve1'), {
     kind: 'here',
     status: { kind: 'stopped' },
   });
@@ -45,12 +47,14 @@ test('a container is read alike', () => {
     status: { kind: 'stopped' },
     lock: 'migrate',
   });
-  assert.deepEqual(guestStatusQuery(ct(999)).parse(answerOf(recording('pve-9.2', 'pct-status-unknown')), 'pve1'), { kind: 'not-here' });
+  assert.deepEqual(guestStatusQuery(ct(999)).parse(toCommandResult(readRecording('pve-9.2', 'pct-status-unknown')), 'pve1'), {
+    kind: 'not-here',
+  });
 });
 
 test('of all containers of a node those are told that do not stand still, locked ones too', () => {
-  assert.deepEqual(runningContainersQuery.parse(answerOf(recording('pve-9.2', 'pct-list')), 'pve1'), []);
-  assert.deepEqual(runningContainersQuery.parse(answerOf(recording('pve-9.2', 'pct-list-empty')), 'pve1'), []);
+  assert.deepEqual(runningContainersQuery.parse(toCommandResult(readRecording('pve-9.2', 'pct-list')), 'pve1'), []);
+  assert.deepEqual(runningContainersQuery.parse(toCommandResult(readRecording('pve-9.2', 'pct-list-empty')), 'pve1'), []);
   const lines = [
     'VMID       Status     Lock         Name                ',
     '200        running                 ct200               ',

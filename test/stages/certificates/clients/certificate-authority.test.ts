@@ -10,12 +10,12 @@ import {
   type IssuedCertificate,
 } from '../../../../src/stages/certificates/clients/certificate-authority.ts';
 import { parseCertificateChain, findCertificateProblems } from '../../../../src/stages/certificates/x509.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 
 const authority: CertificateAuthority = { kind: 'step', user: 'ca', provisioner: 'admin', passwordFile: 'password' };
 
 function answered(name: string): Promise<IssuedCertificate> {
-  const answer = answerOf(recording('appliances', name));
+  const answer = toCommandResult(readRecording('appliances', name));
   const shell = { run: () => Promise.resolve(answer), runAll: () => assert.fail('no batch here'), disconnect: () => Promise.resolve() };
   return signCertificateRequest({ shell, host: { name: 'ca1', own: false } }, authority, 'a request', 397);
 }
@@ -49,7 +49,7 @@ for (const [name, why] of refusals)
   });
 
 test('reports a missing provisioner whichever flag name step uses', () => {
-  const said = answerOf(recording('appliances', 'step-no-provisioner'));
+  const said = toCommandResult(readRecording('appliances', 'step-no-provisioner'));
   const answer = { ...said, stderr: said.stderr.replace('--issuer', '--provisioner') };
   assert.notEqual(answer.stderr, said.stderr);
   assert.equal(explainSigningFailure({ answer }), 'the CA has no provisioner named nobody');

@@ -9,11 +9,11 @@ import {
   pbsDatastoresQuery,
   usableDatastoresQuery,
 } from '../../../../src/stages/machines/clients/pbs.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { parsed } from '../../../clients/command-results.ts';
 
 test("does not mistake an administrator's maintenance mode for its own", () => {
-  const stores = pbsDatastoresQuery.parse(answerOf(recording('appliances', 'pbs-types-datastore-list')), 'pbs');
+  const stores = pbsDatastoresQuery.parse(toCommandResult(readRecording('appliances', 'pbs-types-datastore-list')), 'pbs');
   assert.deepEqual(stores, [{ name: 'tank' }, { name: 'usb', maintenance: 'type=read-only,message=patch run 42' }]);
   const ours = takeDatastoreOfflineCommand('tank', '20260301-0400-0a84').argv.at(-1) ?? '';
   assert.deepEqual(

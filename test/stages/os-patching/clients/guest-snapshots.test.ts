@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isProxrollSnapshot, getRunSnapshotName, guestSnapshotsQuery } from '../../../../src/stages/os-patching/clients/guest-snapshots.ts';
-import { recording } from '../../../recorded.ts';
+import { readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
 const query = guestSnapshotsQuery({ kind: 'qemu', vmid: 105 });
@@ -13,7 +13,7 @@ for (const [name, snapshots] of [
   ['after-rollback', ['before', 'after']],
 ] as const)
   test(`all snapshots must be read, and the guest as it is now is none of them: ${name}`, () => {
-    assert.deepEqual(parsed(query, recording('pve-9.2-guests', `qm-listsnapshot-${name}`).stdout), snapshots);
+    assert.deepEqual(parsed(query, readRecording('pve-9.2-guests', `qm-listsnapshot-${name}`).stdout), snapshots);
   });
 
 test('does not treat empty output as an empty snapshot list', () => {

@@ -8,7 +8,7 @@ import type { TemporaryChange } from '../../../../src/model/run/temporary-change
 import type { HostFacts, NodeFacts } from '../../../../src/model/cluster/node.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { runPreflightChecks, type CheckScope, type CheckName } from '../../../../src/stages/pve/checks/preflight.ts';
-import { config, node, packageSet, snapshot } from '../../../builders.ts';
+import { config, node, packageSet, clusterState } from '../../../builders.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 
 export interface CheckInput {
@@ -70,7 +70,7 @@ export const kernelPending = knownValue(packageSet('proxmox-kernel-6.14.11-1-pve
 
 /** Builds a cluster in which one node has these facts. */
 export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): CheckInput {
-  return { snapshot: snapshot({ nodes: buildThreeNodes(name, facts) }) };
+  return { snapshot: clusterState({ nodes: buildThreeNodes(name, facts) }) };
 }
 
 /** Builds the scope for one node's turn, with these temporary changes in place. */

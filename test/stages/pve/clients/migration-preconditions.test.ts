@@ -10,16 +10,16 @@ import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { listMigrationObjections, type MigrationObjections } from '../../../../src/stages/pve/placement/preconditions.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { EvacuationMethod } from '../../../../src/model/guests/evacuation-method.ts';
-import { guest, snapshot, takenAtMs, volume } from '../../../builders.ts';
-import { answerOf, recording } from '../../../recorded.ts';
+import { guest, clusterState, takenAtMs, volume } from '../../../builders.ts';
+import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
 const vm = migrationPreconditionsQuery('pve1', 'qemu', 100);
 const recorded = (name: string, kind: 'qemu' | 'lxc' = 'qemu'): MigrationPreconditionsResult =>
-  migrationPreconditionsQuery('pve1', kind, 100).parse(answerOf(recording('pve-9.2', name)), 'pve1');
+  migrationPreconditionsQuery('pve1', kind, 100).parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 
 const nothing: MigrationObjections = { everywhere: [], byNode: {} };
-const usual = snapshot();
+const usual = clusterState();
 const onTwo = guest(104, { node: 'pve2' });
 const replicated = guest(104, {
   node: 'pve2',

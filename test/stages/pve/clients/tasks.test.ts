@@ -4,14 +4,14 @@ import { pmxcfsVersionQuery, activeTasksQuery, readClusterTasks, taskLogQuery } 
 import type { Shell } from '../../../../src/ports/shell.ts';
 import { createSimShell } from '../../../../sim/runtime/shell.ts';
 import { threeNodeWorld } from '../../../../sim/world/presets.ts';
-import { recordings, recording, answerOf } from '../../../recorded.ts';
+import { readRecordings, readRecording, toCommandResult } from '../../../recorded.ts';
 import { createTestWorld } from '../../../sim/test-world.ts';
 import { parsed, assertUnparsable } from '../../../clients/command-results.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../../../src/clients/proxmox/pvesh.ts';
 import { findFailureCause } from '../../../../src/clients/core/failure-cause.ts';
 import { classifyGuestCommandFailure, type GuestCommandFailureKind } from '../../../../src/clients/proxmox/guests/qm-pct.ts';
 
-const recorded = recording('pve-9.2', 'pmxcfs-version').stdout;
+const recorded = readRecording('pve-9.2', 'pmxcfs-version').stdout;
 const before = parsed(pmxcfsVersionQuery, recorded);
 
 for (const [what, from, to, moved] of [
@@ -69,7 +69,7 @@ test('of the tasks of a node those must be told that have not ended', () => {
 });
 
 test('a task must be read as the cluster tells of it', () => {
-  const told = filterRunningTasks(parsed(clusterTasksQuery, recording('pve-9.2', 'midmig-cluster-tasks').stdout));
+  const told = filterRunningTasks(parsed(clusterTasksQuery, readRecording('pve-9.2', 'midmig-cluster-tasks').stdout));
   assert.ok(told.length > 0);
   assert.deepEqual(parsed(activeTasksQuery, told.map(({ upid }) => `${upid} 0\n`).join('')), told);
 });
@@ -88,7 +88,7 @@ test('the log of a task must be asked for whole: the reason stands at its end', 
 });
 
 test('the recorded log of a task must be read to its end', () => {
-  const log = query.parse(answerOf(recording('pve-9.2-unread', 'pvesh-task-log-qmigrate')), 'pve1');
+  const log = query.parse(toCommandResult(readRecording('pve-9.2-unread', 'pvesh-task-log-qmigrate')), 'pve1');
   assert.match(log, /^2026-11-21 09:55:05 conntrack .*\n[^]*\nTASK OK$/);
 });
 
@@ -104,12 +104,12 @@ const refusals: readonly [name: string, refusal: GuestCommandFailureKind, cause:
 ];
 for (const [name, refusal, cause] of refusals)
   test(`the recording ${name} must be told by its cause`, () => {
-    const { stdout, stderr } = recording('pve-9.2-unread', name);
+    const { stdout, stderr } = readRecording('pve-9.2-unread', name);
     assert.deepEqual([classifyGuestCommandFailure(stdout + stderr), findFailureCause(stdout + stderr)], [refusal, cause]);
   });
 
 test('no recorded migration that failed must be told as one that failed', () => {
-  const failed = recordings('pve-9.2-unread').filter(({ command, exitCode }) => / migrate /.test(command) && exitCode !== 0);
+  const failed = readRecordings('pve-9.2-unread').filter(({ command, exitCode }) => / migrate /.test(command) && exitCode !== 0);
   assert.ok(failed.length > 10);
   for (const { name, stdout, stderr } of failed) {
     const cause = findFailureCause(stdout + stderr);

@@ -5,12 +5,12 @@ import type { ClusterState, StorageFacts } from '../../../../src/model/cluster/c
 import type { Ports } from '../../../../src/ports/ports.ts';
 import type { Shell } from '../../../../src/ports/shell.ts';
 import { addBackupListings } from '../../../../src/stages/pve/discovery/backup-listings.ts';
-import { config, guest, node, snapshot, storage } from '../../../builders.ts';
+import { config, guest, node, clusterState, storage } from '../../../builders.ts';
 
-const nowS = Math.floor(snapshot().takenAtMs / 1000);
+const nowS = Math.floor(clusterState().takenAtMs / 1000);
 const everywhere = (name: string, differs: Partial<StorageFacts>) =>
   ['pve1', 'pve2'].map((on) => storage(on, name, { content: ['backup'], shared: true, ...differs }));
-const state: ClusterState = snapshot({
+const state: ClusterState = clusterState({
   nodes: [node('pve1'), node('pve2')],
   guests: knownValue([guest(101)]),
   storages: knownValue([

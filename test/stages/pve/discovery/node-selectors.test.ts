@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { buildNodeBaseline, isAutostartingGuests } from '../../../../src/stages/pve/discovery/node-selectors.ts';
-import { node, snapshot } from '../../../builders.ts';
+import { node, clusterState } from '../../../builders.ts';
 
 const cases: readonly [what: string, uptimeS: number, word: string | undefined, starts: boolean][] = [
   ['has just booted and starts them', 20, 'activating', true],
@@ -27,7 +27,7 @@ const named: readonly [what: string, configured: Parameters<typeof withLinks>[0]
   ['was not asked for, in an older run', undefined, up],
 ];
 function withLinks(configured: ReturnType<typeof knownValue<readonly string[]>> | ReturnType<typeof unknownValue> | undefined) {
-  return snapshot({
+  return clusterState({
     nodes: [node('pve1', { facts: { links: knownValue(up), ...(configured === undefined ? {} : { configuredLinks: configured }) } })],
   });
 }

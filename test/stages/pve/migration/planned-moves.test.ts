@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { simulatedRun } from '../../../../bench/simulated-run.ts';
+import { simulateRun } from '../../../../bench/simulated-run.ts';
 import type { JournalEntry } from '../../../../src/model/run/event.ts';
 import type { Plan } from '../../../../src/model/plan/plan.ts';
-import { seedsTo, triesAll } from '../../../seeds-to.ts';
+import { listSelectedSeeds, runsAllTestCases } from '../../../test-sampling.ts';
 import { SeededRandom } from '../../../../sim/runtime/random.ts';
 import { GiB, type GuestSpec, type HaRuleSpec, type NodeSpec, type WorldSpec } from '../../../../sim/world/spec.ts';
 
@@ -82,9 +82,9 @@ function toldBy(journal: readonly JournalEntry[]): Told {
 for (const returns of [true, false])
   test(`executes exactly the planned moves when guests ${returns ? 'return' : 'rotate'}`, async () => {
     const counts = { finished: 0, blocked: 0, madeRoom: 0 };
-    for (const seed of seedsTo(25)) {
+    for (const seed of listSelectedSeeds(25)) {
       const world = crowdedWorld(seed);
-      const { outcome, journal, world: after } = await simulatedRun(world, seed, { return_guests: returns });
+      const { outcome, journal, world: after } = await simulateRun(world, seed, { return_guests: returns });
       if (outcome.kind === 'blocked') {
         const other = outcome.findings.filter((finding) => finding.severity !== 'info' && finding.check !== 'memory');
         assert.deepEqual(other, [], `seed ${seed}`);
@@ -102,15 +102,15 @@ for (const returns of [true, false])
       if (returns) for (const guest of after.guests.all) assert.equal(guest.node, world.guests?.[guest.vmid]?.on, `seed ${seed}`);
       counts.finished += 1;
     }
-    assert.ok(!triesAll || (counts.finished >= 10 && counts.madeRoom >= 1), JSON.stringify(counts));
+    assert.ok(!runsAllTestCases || (counts.finished >= 10 && counts.madeRoom >= 1), JSON.stringify(counts));
   });
 
 test('plans no move that breaks an HA rule, and executes all moves as planned, including those of the HA manager', async () => {
   const counts = { finished: 0, blocked: 0, managed: 0, together: 0, apart: 0 };
-  for (const seed of seedsTo(40)) {
+  for (const seed of listSelectedSeeds(40)) {
     const world = managedWorld(seed);
     const isManaged = (vmid: number) => world.guests?.[vmid]?.ha !== undefined;
-    const { outcome, journal, world: after } = await simulatedRun(world, seed);
+    const { outcome, journal, world: after } = await simulateRun(world, seed);
     if (outcome.kind === 'blocked') {
       const other = outcome.findings.filter(
         ({ severity, check }) => (severity === 'blocker' || severity === 'unknown') && check !== 'memory',
@@ -144,7 +144,7 @@ test('plans no move that breaks an HA rule, and executes all moves as planned, i
     counts.managed += moved.length;
   }
   assert.ok(
-    !triesAll || (counts.finished >= 25 && counts.managed >= 50 && counts.together >= 5 && counts.apart >= 5),
+    !runsAllTestCases || (counts.finished >= 25 && counts.managed >= 50 && counts.together >= 5 && counts.apart >= 5),
     JSON.stringify(counts),
   );
 });

@@ -4,7 +4,7 @@ import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { listFeasiblePolicies } from '../../../../src/stages/pve/placement/policy-feasibility.ts';
 import { guestPolicies } from '../../../../src/model/guests/evacuation-method.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
-import { config, guest, ha, service, snapshot, takenAtMs, volume } from '../../../builders.ts';
+import { config, guest, ha, service, clusterState, takenAtMs, volume } from '../../../builders.ts';
 
 const paused: Partial<GuestFacts> = { status: knownValue({ kind: 'paused' }) };
 const managed = { ha: { requested: 'started', crmState: 'started' } } as const;
@@ -29,6 +29,6 @@ const cases: readonly (readonly [obligation: string, who: GuestFacts, advice: st
 ];
 for (const [obligation, who, expected] of cases)
   test(obligation, () => {
-    const seen = snapshot({ guests: [who], ...(who.ha === undefined ? {} : { ha: knownValue(ha([service('vm:101', 'pve1')])) }) });
+    const seen = clusterState({ guests: [who], ...(who.ha === undefined ? {} : { ha: knownValue(ha([service('vm:101', 'pve1')])) }) });
     assert.equal(listFeasiblePolicies(guestPolicies, [who], seen, config()).join(', '), expected);
   });

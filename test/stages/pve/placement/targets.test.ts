@@ -11,7 +11,7 @@ import {
 } from '../../../../src/stages/pve/placement/targets.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
-import { config, guest, node, snapshot, storage } from '../../../builders.ts';
+import { config, guest, node, clusterState, storage } from '../../../builders.ts';
 
 const noReserve = config({ limits: { memory_reserve_percent: 0 } });
 
@@ -20,7 +20,7 @@ function site(memoryGib: Readonly<Record<string, number>>, guests: readonly Gues
   const nodes = Object.entries(memoryGib).map(([name, size]) =>
     node(name, { facts: { memory: knownValue({ totalBytes: size * gib, availableBytes: size * gib }) } }),
   );
-  return snapshot({ nodes, guests });
+  return clusterState({ nodes, guests });
 }
 
 const vm = (vmid: number, on: string, size: number, differs: Parameters<typeof guest>[1] = {}) =>
@@ -37,7 +37,10 @@ const rooms: readonly [obligation: string, snapshot: ClusterState, expectedGib: 
   ],
   [
     'what the kernel calls available is the limit where it is less',
-    snapshot({ nodes: [node('pve1', { facts: { memory: knownValue({ totalBytes: 64 * gib, availableBytes: 5 * gib }) } })], guests: [] }),
+    clusterState({
+      nodes: [node('pve1', { facts: { memory: knownValue({ totalBytes: 64 * gib, availableBytes: 5 * gib }) } })],
+      guests: [],
+    }),
     5,
   ],
   ['a container takes what it uses and a quarter more', site({ pve1: 64 }, [vm(201, 'pve1', 80, { kind: 'lxc', usedBytes: 4 * gib })]), 59],
@@ -67,13 +70,16 @@ test('the reserve is a part of all memory of the node', () =>
   ));
 
 const unknownRooms: readonly [obligation: string, snapshot: ClusterState][] = [
-  ['a silent node has unknown room', snapshot({ nodes: [node('pve1', { host: { answered: false, code: 'no-answer', why: 'silence' } })] })],
-  ['a node of unknown memory has unknown room', snapshot({ nodes: [node('pve1', { facts: { memory: unknownValue('unreadable') } })] })],
+  [
+    'a silent node has unknown room',
+    clusterState({ nodes: [node('pve1', { host: { answered: false, code: 'no-answer', why: 'silence' } })] }),
+  ],
+  ['a node of unknown memory has unknown room', clusterState({ nodes: [node('pve1', { facts: { memory: unknownValue('unreadable') } })] })],
   [
     'a running guest of unknown memory makes the room unknown, never larger',
     site({ pve1: 64 }, [vm(101, 'pve1', 1, { memoryBytes: unknownValue('just booted') })]),
   ],
-  ['unknown guests make the room unknown', snapshot({ guests: unknownValue('pvesh failed') })],
+  ['unknown guests make the room unknown', clusterState({ guests: unknownValue('pvesh failed') })],
 ];
 for (const [obligation, where] of unknownRooms)
   test(obligation, () => assert.equal(getMemoryCapacity('pve1', where, noReserve).known, false));
@@ -105,7 +111,7 @@ for (const [obligation, where, options, expected] of choices)
   test(obligation, () => assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), where, noReserve, options), { node: expected }));
 
 test('a refusal names every node and every reason', () => {
-  const where = snapshot({
+  const where = clusterState({
     nodes: [
       node('pve1'),
       node('pve2', { facts: { memory: knownValue({ totalBytes: 8 * gib, availableBytes: 6 * gib }) } }),
@@ -122,7 +128,7 @@ test('on a lone node there is nowhere to go', () =>
   assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), site({ pve1: 64 }, []), noReserve), { refused: ['there is no other node'] }));
 
 test('a node of unknown room is not chosen', () => {
-  const where = snapshot({ nodes: [node('pve1'), node('pve2', { facts: { memory: unknownValue('unreadable') } })], guests: [] });
+  const where = clusterState({ nodes: [node('pve1'), node('pve2', { facts: { memory: unknownValue('unreadable') } })], guests: [] });
   assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), where, noReserve), {
     refused: ['pve2: its free memory is unknown (unreadable)'],
   });
@@ -213,7 +219,7 @@ function randomCase(seed: number): Case {
     ),
   );
   const storages = names.flatMap((name) => (roll(8) === 0 ? [] : [storage(name, 'nfs')]));
-  return { site: snapshot({ nodes, guests, storages }), leaving: guests.filter((each) => each.node === 'pve1') };
+  return { site: clusterState({ nodes, guests, storages }), leaving: guests.filter((each) => each.node === 'pve1') };
 }
 
 test('no placement gives a node more memory than it has room for, and none ignores an obstacle (500 seeds)', () => {
@@ -281,7 +287,7 @@ test('64 nodes and 10,000 guests are placed without trying for ever', () => {
   const names = Array.from({ length: 64 }, (_, index) => `pve${index + 1}`);
   const nodes = names.map((name) => node(name, { facts: { memory: knownValue({ totalBytes: 2048 * gib, availableBytes: 2048 * gib }) } }));
   const guests = Array.from({ length: 10_000 }, (_, index) => vm(100 + index, names[index % 64] ?? 'pve1', 2 + (index % 15)));
-  const where = snapshot({ nodes, guests });
+  const where = clusterState({ nodes, guests });
   const leaving = guests.filter((each) => each.node === 'pve1');
   assert.equal(placeGuests(leaving, where, noReserve).placed.length, leaving.length);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { PackageSet } from '../../../../src/model/packages/package-set.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
-import { config, guest, node, snapshot } from '../../../builders.ts';
+import { config, guest, node, clusterState } from '../../../builders.ts';
 
 const kernel = { name: 'proxmox-kernel-6.17.4-1-pve-signed', to: '6.17.4-1' };
 const corosync = { name: 'corosync', from: '3.1.9-pve1', to: '3.1.9-pve2' };
@@ -32,7 +32,7 @@ const turns: readonly (readonly [obligation: string, packages: PackageSet, keys:
 ];
 for (const [obligation, packages, keys, steps, named] of turns)
   test(obligation, () => {
-    const site = snapshot({
+    const site = clusterState({
       nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(packages) } }), node('pve3')],
       guests: [guest(101, { node: 'pve2' }), guest(102, { node: 'pve2' })],
     });

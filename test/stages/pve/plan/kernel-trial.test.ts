@@ -6,7 +6,7 @@ import { knownValue, unknownValue } from '../../../../src/model/query-result.ts'
 import { forecastKernelTrial } from '../../../../src/stages/pve/plan/kernel-trial.ts';
 import { planStepsAfterUpgrade } from '../../../../src/stages/pve/plan/node-steps.ts';
 import { buildNodePlan } from '../../../../src/stages/pve/plan/plan.ts';
-import { config, emptySet, hostFacts, node, packageSet, snapshot } from '../../../builders.ts';
+import { config, emptyPackageSet, hostFacts, node, packageSet, clusterState } from '../../../builders.ts';
 
 const once = knownValue({ can: true, by: 'grub' } as const);
 const kernel = (running: string, expected: string, pinned = false, installed: readonly string[] = [running, expected]) =>
@@ -15,18 +15,18 @@ const due = { bootOnce: once, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve') };
 const coming = packageSet('proxmox-kernel-6.17.4-1-pve-signed');
 
 const outlooks: readonly [obligation: string, facts: Partial<HostFacts>, set: typeof coming, says: string | RegExp | undefined][] = [
-  ['a newer kernel that is installed is tried', due, emptySet, '6.17.2-1-pve, else 6.14.8-2-pve'],
+  ['a newer kernel that is installed is tried', due, emptyPackageSet, '6.17.2-1-pve, else 6.14.8-2-pve'],
   ['one that comes with the upgrade too', { bootOnce: once }, coming, '6.17.4-1-pve, else 6.14.8-2-pve'],
   ['the newer of both', due, coming, '6.17.4-1-pve, else 6.14.8-2-pve'],
-  ['the kernel that runs is not tried', { bootOnce: once }, emptySet, undefined],
+  ['the kernel that runs is not tried', { bootOnce: once }, emptyPackageSet, undefined],
   ['an older one that comes beside it is none', { bootOnce: once }, packageSet('proxmox-kernel-6.8.12-1-pve-signed'), undefined],
-  ['a pinned kernel is not tried', { ...due, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve', true) }, emptySet, /it is pinned/],
-  ['a loader that cannot is not used', { ...due, bootOnce: knownValue({ can: false, why: 'LVM' }) }, emptySet, /LVM/],
-  ['a loader that nobody could ask is not used', { ...due, bootOnce: unknownValue('od failed') }, emptySet, /od failed/],
+  ['a pinned kernel is not tried', { ...due, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve', true) }, emptyPackageSet, /it is pinned/],
+  ['a loader that cannot is not used', { ...due, bootOnce: knownValue({ can: false, why: 'LVM' }) }, emptyPackageSet, /LVM/],
+  ['a loader that nobody could ask is not used', { ...due, bootOnce: unknownValue('od failed') }, emptyPackageSet, /od failed/],
   [
     'without the kernel that runs there is no way back',
     { ...due, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve', false, ['6.17.2-1-pve']) },
-    emptySet,
+    emptyPackageSet,
     /running kernel 6\.14\.8-2-pve is no longer installed/,
   ],
 ];
@@ -39,7 +39,7 @@ for (const [obligation, facts, set, says] of outlooks)
     return assert.match(outlook?.kind === 'no-trial' ? outlook.why : 'it is tried', says);
   });
 
-const site = (facts: Partial<HostFacts>) => snapshot({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] });
+const site = (facts: Partial<HostFacts>) => clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] });
 const kinds = (keys: object, facts: Partial<HostFacts> = due, reasons: readonly string[] = ['a kernel']) =>
   planStepsAfterUpgrade('pve2', site(facts), reasons, 'yes', config(keys)).map(({ kind }) => kind);
 

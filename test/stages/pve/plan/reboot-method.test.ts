@@ -7,7 +7,7 @@ import type { ClusterState } from '../../../../src/model/cluster/cluster-state.t
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { getConfiguredRebootMethod } from '../../../../src/stages/pve/discovery/node-selectors.ts';
 import { chooseRebootMethod, findKexecBlocker, findSoftRebootBlocker } from '../../../../src/stages/pve/plan/reboot-method.ts';
-import { config, guest, node, snapshot } from '../../../builders.ts';
+import { config, guest, node, clusterState } from '../../../builders.ts';
 
 const safe: FastRestartFacts = {
   isCounted: knownValue(true),
@@ -101,7 +101,7 @@ for (const [obligation, facts, coming, why] of cases)
 
 const ofVm = (pinnedBy: readonly string[]) => [guest(101, { name: 'tv', node: 'pve1', configFacts: { pinnedBy } })];
 const seen = (facts: Partial<HostFacts>, pinnedBy: readonly string[] = []) =>
-  snapshot({
+  clusterState({
     nodes: [node('pve1', { facts: { changedSinceBoot: knownValue([]), fastRestarts: safe, ...facts } })],
     guests: knownValue(ofVm(pinnedBy)),
   });

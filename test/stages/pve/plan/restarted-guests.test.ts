@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
-import { config, guest, ha, service, snapshot } from '../../../builders.ts';
+import { config, guest, ha, service, clusterState } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
 test('a container that is restarted to move it must be named, also where the HA manager moves it', () => {
   const managed = { requested: 'started', crmState: 'started' } as const;
-  const seen = snapshot({
+  const seen = clusterState({
     nodes: buildThreeNodes(),
     ha: knownValue(ha([service('vm:101', 'pve1'), service('ct:105', 'pve1')])),
     guests: [guest(101, { ha: managed }), guest(105, { kind: 'lxc', ha: managed }), guest(106, { kind: 'lxc' })],

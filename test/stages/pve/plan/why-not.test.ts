@@ -6,7 +6,7 @@ import type { ClusterState } from '../../../../src/model/cluster/cluster-state.t
 import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 import { explainWhyNot, type WhyNotReason } from '../../../../src/stages/pve/plan/why-not.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
-import { config, guest, node, packageSet, snapshot } from '../../../builders.ts';
+import { config, guest, node, packageSet, clusterState } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
 function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): readonly WhyNotReason[] | undefined {
@@ -18,7 +18,7 @@ function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): 
   );
 }
 
-const crowded = snapshot({
+const crowded = clusterState({
   nodes: buildThreeNodes(),
   guests: [guest(101, { memoryBytes: knownValue(48 * gib) }), guest(102, { node: 'pve2', memoryBytes: knownValue(4 * gib) })],
 });
@@ -37,19 +37,19 @@ test('what is named must indeed be enough', () => {
 });
 
 test('a guest that is tied to its node must be told why, and what would free it', () => {
-  const tied = snapshot({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
+  const tied = clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
   assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
   assert.match(reason?.lift ?? '', /guests\.by_vmid\.101: shutdown/);
 });
 
 test('a guest whose policy keeps it must be told so', () => {
-  const [reason] = asked('101', snapshot({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
+  const [reason] = asked('101', clusterState({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
   assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', lift: 'guests.by_vmid.101: migrate' });
 });
 
 test('a node that is left out must be told why, and a node with nothing to do needs no lift', () => {
-  const some = snapshot({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
+  const some = clusterState({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
     { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'remove pve1 from excluded_nodes' },
   ]);

@@ -18,12 +18,12 @@ import {
   type NodeHealthReadings,
   type ClusterHealthReadings,
 } from '../../../../src/stages/pve/steps/recovery-checks.ts';
-import { guest as buildGuest, ha, quorum, node, service, serviceNames, storage } from '../../../builders.ts';
+import { guest as buildGuest, ha, quorum, node, service, pveServiceNames, storage } from '../../../builders.ts';
 
 const before: NodeBaseline = {
   bootId: 'before',
   failedUnits: ['old.service'],
-  activeServices: serviceNames,
+  activeServices: pveServiceNames,
   storages: ['local', 'nfs'],
   links: ['eno1', 'vmbr0'],
   corosyncLinks: ['link 0 to node 1'],
@@ -32,7 +32,7 @@ const before: NodeBaseline = {
   onBoot: [101],
 };
 
-const services = Object.fromEntries(serviceNames.map((name) => [name, 'active']));
+const services = Object.fromEntries(pveServiceNames.map((name) => [name, 'active']));
 const votes = { ...quorum([node('pve1'), node('pve2'), node('pve3')]), members: [] };
 
 const inside: NodeHealthReadings = {

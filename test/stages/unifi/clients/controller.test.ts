@@ -23,7 +23,7 @@ import { formatDeviceUpdateTable } from '../../../../src/report/plan/pending-upd
 import { simulatedUnifiAccount, simulatedUnifiKey } from '../../../../sim/services/unifi-controller.ts';
 import { SeededRandom } from '../../../../sim/runtime/random.ts';
 import type { UnifiControllerSpec } from '../../../../sim/world/spec.ts';
-import { unifiServer, type UnifiServer } from '../../../unifi-server.ts';
+import { startFakeUnifiServer, type UnifiServer } from '../../../unifi-server.ts';
 
 const mac = '74:ac:b9:00:00:02';
 const spec: UnifiControllerSpec = {
@@ -45,7 +45,7 @@ async function session(
     isTrusted = true,
   }: { special?: UnifiControllerSpec; answers?: Record<string, HttpResponse>; isTrusted?: boolean } = {},
 ): Promise<void> {
-  const server = await unifiServer(special, answers);
+  const server = await startFakeUnifiServer(special, answers);
   try {
     const keys = createMachineKeyStore(folder);
     if (isTrusted) await keys.trustCertificate(server.origin, (await keys.scanCertificate(server.origin)).shown);

@@ -11,15 +11,15 @@ import { runPreflightChecks } from '../../../../../src/stages/pve/checks/preflig
 import {
   cluster,
   config,
-  emptySet,
+  emptyPackageSet,
   guest,
   ha,
-  loneSnapshot,
+  standaloneNodeState,
   node,
   packageSet,
   quorum,
   service,
-  snapshot,
+  clusterState,
   storage,
   takenAtMs,
   volume,
@@ -27,7 +27,7 @@ import {
 import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
 test('a healthy cluster with updates pending gives no reason to stop, only the remarks that quorum has nothing to spare and that reboots will be due', () => {
-  const findings = runPreflightChecks(snapshot({ nodes: buildThreeNodes() }), config(), { when: 'start' });
+  const findings = runPreflightChecks(clusterState({ nodes: buildThreeNodes() }), config(), { when: 'start' });
   assert.deepEqual(
     findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],
@@ -36,7 +36,7 @@ test('a healthy cluster with updates pending gives no reason to stop, only the r
 
 test('a reboot that is due for several reasons is told once', () => {
   const due = runPreflightChecks(
-    snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
+    clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
     config(),
     { when: 'start' },
   ).filter(({ check, subject }) => check === 'reboot-due' && subject === 'pve2');
@@ -46,7 +46,7 @@ test('a reboot that is due for several reasons is told once', () => {
 test('the votes that are left while a node is away must not be told of one that is away already', () => {
   const nodes = buildThreeNodes('pve3', {}, { online: false });
   const quorate = quorum(buildThreeNodes(), { kind: 'none' }, { totalVotes: 2 });
-  const found = runPreflightChecks(snapshot({ nodes, membership: cluster(quorate) }), config(), { when: 'start' });
+  const found = runPreflightChecks(clusterState({ nodes, membership: cluster(quorate) }), config(), { when: 'start' });
   assert.deepEqual(
     found.flatMap(({ severity, subject, check }) => (check === 'quorum' ? [`${severity} ${subject}`] : [])),
     ['blocker pve1', 'blocker pve2'],
@@ -54,7 +54,7 @@ test('the votes that are left while a node is away must not be told of one that 
 });
 
 test('a healthy cluster gives no reason to stop before a node either', () => {
-  const findings = runPreflightChecks(snapshot({ nodes: buildThreeNodes(), lock: ourLock }), config(), beforeNodeScope('pve2'));
+  const findings = runPreflightChecks(clusterState({ nodes: buildThreeNodes(), lock: ourLock }), config(), beforeNodeScope('pve2'));
   assert.deepEqual(
     findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],
@@ -62,7 +62,7 @@ test('a healthy cluster gives no reason to stop before a node either', () => {
 });
 
 test('every finding names what to do, unless it is a remark', () => {
-  const bad = snapshot({
+  const bad = clusterState({
     nodes: buildThreeNodes('pve2', { dpkgAudit: knownValue('broken'), proxlb: knownValue(true) }, { online: false }),
     tasks: unknownValue('pvesh failed'),
     ceph: unknownValue('ceph hung'),
@@ -72,7 +72,7 @@ test('every finding names what to do, unless it is a remark', () => {
 });
 
 test('one look tells all reasons: no check hides another', () => {
-  const bad = snapshot({
+  const bad = clusterState({
     nodes: buildThreeNodes('pve2', { dpkgAudit: knownValue('broken'), zfs: knownValue({ kind: 'unhealthy', text: 'DEGRADED' }) }),
     tasks: unknownValue('x'),
   });
@@ -83,22 +83,22 @@ test('one look tells all reasons: no check hides another', () => {
 testCheck('config-names', [
   [
     'names that exist are fine',
-    { snapshot: snapshot(), config: config({ excluded_nodes: ['pve3'], guests: { by_vmid: { 101: 'shutdown' } } }) },
+    { snapshot: clusterState(), config: config({ excluded_nodes: ['pve3'], guests: { by_vmid: { 101: 'shutdown' } } }) },
     'nothing',
   ],
   [
     'an excluded node that does not exist stops the run',
-    { snapshot: snapshot(), config: config({ excluded_nodes: ['pve33'] }) },
+    { snapshot: clusterState(), config: config({ excluded_nodes: ['pve33'] }) },
     ['blocker', /excluded_nodes names node pve33/],
   ],
   [
     'a policy for a guest that does not exist stops the run',
-    { snapshot: snapshot(), config: config({ guests: { by_vmid: { 999: 'block' } } }) },
+    { snapshot: clusterState(), config: config({ guests: { by_vmid: { 999: 'block' } } }) },
     ['blocker', /guests\.by_vmid\.999/],
   ],
   [
     'a node asked for that does not exist stops the run',
-    { snapshot: snapshot(), scope: { when: 'start', only: ['pve9'] } },
+    { snapshot: clusterState(), scope: { when: 'start', only: ['pve9'] } },
     ['blocker', /--node names node pve9/],
   ],
 ]);
@@ -106,7 +106,7 @@ testCheck('config-names', [
 const onlyPve2 = { when: 'start', only: ['pve2'] } as const;
 const corosync = (version: number) => ({ version, clusterName: 'prod', nodes: [] });
 const configured = (differs: HostFacts['corosyncConfig']) =>
-  snapshot({
+  clusterState({
     nodes: buildThreeNodes('pve3', differs === undefined ? {} : { corosyncConfig: differs }).map((one) =>
       one.host.answered && one.host.facts.corosyncConfig === undefined
         ? node(one.name, { facts: { ...one.host.facts, corosyncConfig: knownValue({ cluster: corosync(7), local: corosync(7) }) } })
@@ -137,31 +137,37 @@ testCheck('corosync-config', [
     { snapshot: configured(unknownValue('grep failed')) },
     ['unknown', /grep failed/],
   ],
-  ['a lone node has no configuration', { snapshot: loneSnapshot() }, 'nothing'],
+  ['a lone node has no configuration', { snapshot: standaloneNodeState() }, 'nothing'],
 ]);
 
 const two = [node('pve1', { facts: { pending: kernelPending } }), node('pve2', { facts: { pending: kernelPending } })] as const;
-const twoNodes = (differs: Parameters<typeof snapshot>[0] = {}) => snapshot({ nodes: two, guests: [], ...differs });
+const twoNodes = (differs: Parameters<typeof clusterState>[0] = {}) => clusterState({ nodes: two, guests: [], ...differs });
 const device: QdeviceFacts = { kind: 'configured', votes: 1, trusted: true, seen: 'Connected; A,V' };
 const accepting = config({ accept_quorum_loss: true });
 
 testCheck('quorum', [
-  ['five nodes have votes to spare', { snapshot: snapshot({ nodes: [1, 2, 3, 4, 5].map((n) => node(`pve${n}`)), guests: [] }) }, 'nothing'],
+  [
+    'five nodes have votes to spare',
+    { snapshot: clusterState({ nodes: [1, 2, 3, 4, 5].map((n) => node(`pve${n}`)), guests: [] }) },
+    'nothing',
+  ],
   [
     'three nodes can lose one and no other, which is said',
-    { snapshot: snapshot() },
+    { snapshot: clusterState() },
     ['info', /pve1, pve2 and pve3 reboots, losing another node would cost quorum/],
   ],
-  ['a lone node has no quorum to lose', { snapshot: loneSnapshot() }, 'nothing'],
+  ['a lone node has no quorum to lose', { snapshot: standaloneNodeState() }, 'nothing'],
   [
     'unknown quorum stops the run',
-    { snapshot: snapshot({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('exit 1') } }) },
+    { snapshot: clusterState({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('exit 1') } }) },
     ['unknown', /exit 1/],
   ],
   [
     'an own node that has not heard of its cluster stops the run',
     {
-      snapshot: snapshot({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' } }),
+      snapshot: clusterState({
+        membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' },
+      }),
     },
     [
       'blocker',
@@ -173,7 +179,7 @@ testCheck('quorum', [
   [
     'what is left of a cluster that the own node was taken out of may be removed',
     {
-      snapshot: snapshot({
+      snapshot: clusterState({
         membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: '/etc/corosync/corosync.conf names pve2' },
         nodes: buildThreeNodes('pve1', { corosyncConfig: knownValue({ local: { version: 3, clusterName: 'prod', nodes: [] } }) }),
       }),
@@ -182,17 +188,19 @@ testCheck('quorum', [
   ],
   [
     'no quorum stops the run',
-    { snapshot: snapshot({ membership: cluster(quorum(buildThreeNodes(), { kind: 'none' }, { quorate: false, totalVotes: 1 })) }) },
+    { snapshot: clusterState({ membership: cluster(quorum(buildThreeNodes(), { kind: 'none' }, { quorate: false, totalVotes: 1 })) }) },
     ['blocker', /no quorum/, /1 of 3 votes/],
   ],
   [
     'a quorum device that is not trusted stops the run',
-    { snapshot: snapshot({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, seen: 'NA,NV on pve2' })) }) },
+    { snapshot: clusterState({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, seen: 'NA,NV on pve2' })) }) },
     ['blocker', /NA,NV on pve2/],
   ],
   [
     'the only node of a cluster has nobody who could lose quorum without it',
-    { snapshot: snapshot({ nodes: [node('pve1', { facts: { pending: kernelPending } })], membership: cluster(quorum([node('pve1')])) }) },
+    {
+      snapshot: clusterState({ nodes: [node('pve1', { facts: { pending: kernelPending } })], membership: cluster(quorum([node('pve1')])) }),
+    },
     'nothing',
   ],
   [
@@ -227,7 +235,7 @@ testCheck('quorum', [
   ],
   [
     'accept_quorum_loss is for two nodes only',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
     ['blocker', /bring all nodes and votes back/],
   ],
   [
@@ -238,29 +246,29 @@ testCheck('quorum', [
 ]);
 
 testCheck('online', [
-  ['members are fine', { snapshot: snapshot() }, 'nothing'],
+  ['members are fine', { snapshot: clusterState() }, 'nothing'],
   [
     'an offline node stops the run',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve3', {}, { online: false }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }) },
     ['blocker', /pve3 is offline/],
   ],
   [
     'an excluded node that is offline stops the run as well',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: config({ excluded_nodes: ['pve3'] }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: config({ excluded_nodes: ['pve3'] }) },
     ['blocker', /pve3 is offline/],
   ],
   [
     'an offline node stops the turn of another',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve3', {}, { online: false }), lock: ourLock }), scope: beforeNodeScope('pve2') },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }), lock: ourLock }), scope: beforeNodeScope('pve2') },
     ['blocker', /pve3 is offline/],
   ],
 ]);
 
 const silentWith = (code: 'unreachable' | 'host-key' | 'login' | 'no-answer') =>
-  snapshot({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code, why: 'as ssh said' } }) });
+  clusterState({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code, why: 'as ssh said' } }) });
 
 testCheck('ssh', [
-  ['nodes that answer are fine', { snapshot: snapshot() }, 'nothing'],
+  ['nodes that answer are fine', { snapshot: clusterState() }, 'nothing'],
   [
     'an unreachable node is unknown',
     { snapshot: silentWith('unreachable') },
@@ -281,7 +289,7 @@ testCheck('ssh', [
   [
     'a node that is offline is not named twice',
     {
-      snapshot: snapshot({
+      snapshot: clusterState({
         nodes: buildThreeNodes('pve2', {}, { online: false, host: { answered: false, code: 'unreachable', why: 'x' } }),
       }),
     },
@@ -290,37 +298,37 @@ testCheck('ssh', [
 ]);
 
 testCheck('lock', [
-  ['a free lock is fine before the run', { snapshot: snapshot() }, 'nothing'],
+  ['a free lock is fine before the run', { snapshot: clusterState() }, 'nothing'],
   [
     'the lock of another run stops ours, naming node, run and time',
-    { snapshot: snapshot({ lock: ourLock }) },
+    { snapshot: clusterState({ lock: ourLock }) },
     ['blocker', /in progress on pve1/, /run r1/, /2025-09-22 09:00 UTC/, /1 h/],
   ],
-  ['our own lock is not held against us', { snapshot: snapshot({ lock: ourLock }), scope: { when: 'start', run: 'r1' } }, 'nothing'],
+  ['our own lock is not held against us', { snapshot: clusterState({ lock: ourLock }), scope: { when: 'start', run: 'r1' } }, 'nothing'],
   [
     'our own lock is not held against us before a node',
-    { snapshot: snapshot({ lock: ourLock }), scope: beforeNodeScope('pve2') },
+    { snapshot: clusterState({ lock: ourLock }), scope: beforeNodeScope('pve2') },
     'nothing',
   ],
   [
     'a lock that was lost stops the next node',
-    { snapshot: snapshot(), scope: beforeNodeScope('pve2') },
+    { snapshot: clusterState(), scope: beforeNodeScope('pve2') },
     ['blocker', /lost the cluster lock/],
   ],
-  ['an unknown lock stops the run', { snapshot: snapshot({ lock: unknownValue('EIO') }) }, ['unknown', /EIO/]],
+  ['an unknown lock stops the run', { snapshot: clusterState({ lock: unknownValue('EIO') }) }, ['unknown', /EIO/]],
 ]);
 
 testCheck('leftovers', [
-  ['no units are fine', { snapshot: snapshot() }, 'nothing'],
+  ['no units are fine', { snapshot: clusterState() }, 'nothing'],
   [
     'units of an earlier run stop the run',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-upgrade-r0']) }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-upgrade-r0']) }) }) },
     ['blocker', /proxroll-upgrade-r0/],
   ],
   [
     'units of this run are not held against it',
     {
-      snapshot: snapshot({
+      snapshot: clusterState({
         nodes: buildThreeNodes('pve2', {
           ourUnits: knownValue(['proxroll-upgrade-r1', 'proxroll-guest-101-r1-2', 'proxroll-reboot-r1.timer']),
         }),
@@ -333,29 +341,29 @@ testCheck('leftovers', [
   [
     'a run whose name begins like ours is another',
     {
-      snapshot: snapshot({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-fetch-r12']) }), lock: ourLock }),
+      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-fetch-r12']) }), lock: ourLock }),
       scope: beforeNodeScope('pve2'),
     },
     ['blocker', /r12/],
   ],
   [
     'unknown units stop the run',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { ourUnits: unknownValue('no answer') }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: unknownValue('no answer') }) }) },
     ['unknown', /no answer/],
   ],
 ]);
 
 const inUse = (services: Parameters<typeof ha>[0], nodes?: Parameters<typeof ha>[1], differs: object = {}) =>
-  snapshot({ ha: knownValue({ ...ha(services, nodes), ...differs }) });
+  clusterState({ ha: knownValue({ ...ha(services, nodes), ...differs }) });
 const vm = service('vm:101', 'pve1');
 const all = (name: string, differs: object) => ({ pve1: {}, pve2: {}, pve3: {}, [name]: differs });
 const maintenanceLoan = { kind: 'ha-maintenance', node: 'pve2' } as const;
 
 testCheck('ha', [
-  ['HA that is not used is fine', { snapshot: snapshot() }, 'nothing'],
+  ['HA that is not used is fine', { snapshot: clusterState() }, 'nothing'],
   ['HA at rest is fine', { snapshot: inUse([vm, service('ct:102', 'pve2', { state: 'stopped', requested: 'stopped' })]) }, 'nothing'],
-  ['unknown HA stops the run', { snapshot: snapshot({ ha: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
-  ['HA on a lone node is of no concern', { snapshot: loneSnapshot({ ha: unknownValue('pvesh failed') }) }, 'nothing'],
+  ['unknown HA stops the run', { snapshot: clusterState({ ha: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['HA on a lone node is of no concern', { snapshot: standaloneNodeState({ ha: unknownValue('pvesh failed') }) }, 'nothing'],
   ['no master stops the run', { snapshot: inUse([vm], undefined, { master: '' }) }, ['blocker', /no master/]],
   ['a stale master stops the run', { snapshot: inUse([vm], undefined, { masterAgeS: 45 }) }, ['blocker', /does not respond/, /45 s old/]],
   ['a master without a time is unknown', { snapshot: inUse([vm], undefined, { masterAgeS: undefined }) }, ['unknown', /no time/]],
@@ -449,7 +457,7 @@ testCheck('ha', [
 ]);
 
 const ceph = (differs: Partial<CephFacts & { kind: 'present' }> = {}) =>
-  snapshot({
+  clusterState({
     ceph: knownValue({
       kind: 'present',
       health: 'HEALTH_OK',
@@ -467,7 +475,7 @@ const noout = { kind: 'noout', node: 'pve2' } as const;
 const newCeph = knownValue({ 'ceph-common': '19.2.3-pve1' });
 /** These updates include a new Ceph and a kernel, so the node reboots and its daemons restart. */
 const cephUpdate: PackageSet = {
-  ...emptySet,
+  ...emptyPackageSet,
   changes: [
     { name: 'ceph-common', from: '19.2.2-pve1', to: '19.2.3-pve1', origin: 'Proxmox Ceph 19 Squid Debian Repository:stable' },
     ...packageSet('proxmox-kernel-6.14.11-1-pve-signed').changes,
@@ -484,7 +492,7 @@ const oldCeph = (health: string, facts: Readonly<Record<string, Partial<HostFact
 });
 
 testCheck('ceph', [
-  ['a cluster without Ceph is fine', { snapshot: snapshot() }, 'nothing'],
+  ['a cluster without Ceph is fine', { snapshot: clusterState() }, 'nothing'],
   ['healthy Ceph is fine', { snapshot: ceph() }, 'nothing'],
   [
     'three monitors and two managers can spare a node',
@@ -524,7 +532,7 @@ testCheck('ceph', [
     'nothing',
   ],
   ['a node without OSDs may go', { snapshot: ceph({ osdsByHost: { pve2: [0, 1, 2], pve3: [3, 4, 5], 'empty-host': [] } }) }, 'nothing'],
-  ['unknown Ceph stops the run', { snapshot: snapshot({ ceph: unknownValue('timeout') }) }, ['unknown', /timeout/]],
+  ['unknown Ceph stops the run', { snapshot: clusterState({ ceph: unknownValue('timeout') }) }, ['unknown', /timeout/]],
   ...harmlessCephCodes
     .filter((code) => code !== 'DAEMON_OLD_VERSION')
     .map((code) => [`${code} is harmless`, { snapshot: ceph({ health: 'HEALTH_WARN', checks: [code] }) }, 'nothing'] as const),
@@ -658,16 +666,16 @@ testCheck('ceph', [
 ]);
 
 const down = (nodeName: string, differs: Parameters<typeof storage>[2] = {}) =>
-  snapshot({
+  clusterState({
     nodes: buildThreeNodes(),
     storages: ['pve1', 'pve2', 'pve3'].map((each) => storage(each, 'nfs', each === nodeName ? { available: false, ...differs } : differs)),
   });
 
 const stoppedNas: TemporaryChange = { kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve2' };
-const nowhere = snapshot({ nodes: buildThreeNodes(), storages: [storage('pve2', 'nfs', { available: false })] });
+const nowhere = clusterState({ nodes: buildThreeNodes(), storages: [storage('pve2', 'nfs', { available: false })] });
 
 testCheck('storages', [
-  ['storages that work are fine', { snapshot: snapshot() }, 'nothing'],
+  ['storages that work are fine', { snapshot: clusterState() }, 'nothing'],
   [
     'a storage for guests that is down on a node stops the run',
     { snapshot: down('pve2') },
@@ -687,7 +695,7 @@ testCheck('storages', [
   [
     'storages of an offline node are not judged',
     {
-      snapshot: snapshot({
+      snapshot: clusterState({
         nodes: buildThreeNodes('pve2', {}, { online: false }),
         storages: [storage('pve2', 'nfs', { available: false })],
       }),
@@ -709,8 +717,8 @@ testCheck('storages', [
     { snapshot: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2') },
     ['blocker', /storage nfs is not available on pve2/],
   ],
-  ['unknown storages stop the run', { snapshot: snapshot({ storages: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
-  ['a lone node needs no storage elsewhere', { snapshot: loneSnapshot({ storages: unknownValue('x') }) }, 'nothing'],
+  ['unknown storages stop the run', { snapshot: clusterState({ storages: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['a lone node needs no storage elsewhere', { snapshot: standaloneNodeState({ storages: unknownValue('x') }) }, 'nothing'],
 ]);
 
 const task = (differs: Partial<TaskFacts> = {}): TaskFacts => ({
@@ -722,10 +730,10 @@ const task = (differs: Partial<TaskFacts> = {}): TaskFacts => ({
   startedAtS: takenAtMs / 1000 - 90,
   ...differs,
 });
-const running = (...tasks: readonly TaskFacts[]) => snapshot({ tasks: knownValue(tasks) });
+const running = (...tasks: readonly TaskFacts[]) => clusterState({ tasks: knownValue(tasks) });
 
 testCheck('tasks', [
-  ['nobody at work is fine', { snapshot: snapshot() }, 'nothing'],
+  ['nobody at work is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'a backup stops the run',
     { snapshot: running(task()) },
@@ -742,20 +750,20 @@ testCheck('tasks', [
     { snapshot: { ...running(task()), lock: ourLock }, scope: beforeNodeScope('pve3') },
     ['warning', /pve2/],
   ],
-  ['unknown tasks stop the run', { snapshot: snapshot({ tasks: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['unknown tasks stop the run', { snapshot: clusterState({ tasks: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
 ]);
 
 testCheck('proxlb', [
-  ['no ProxLB is fine', { snapshot: snapshot() }, 'nothing'],
+  ['no ProxLB is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'an HA manager that rebalances by itself stops the run, and the way back is told',
-    { snapshot: { ...snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' } },
+    { snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' } },
     ['blocker', /--crs ha=dynamic,ha-auto-rebalance=0; afterwards: pvesh set \/cluster\/options --crs ha=dynamic,ha-auto-rebalance=1/],
   ],
   [
     'deactivate_rebalance lets it be switched off',
     {
-      snapshot: { ...snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' },
+      snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' },
       config: config({ deactivate_rebalance: true }),
     },
     ['info', /will be disabled/, /crs is ha=dynamic,ha-auto-rebalance=1/],
@@ -763,34 +771,44 @@ testCheck('proxlb', [
   [
     'a balancer of the HA manager that is on again stops the turn of a node',
     {
-      snapshot: { ...snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha-auto-rebalance=1', lock: ourLock },
+      snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha-auto-rebalance=1', lock: ourLock },
       config: config({ deactivate_rebalance: true }),
       scope: beforeNodeScope('pve3'),
     },
     ['blocker', /again, although this run disabled it/],
   ],
-  ['a balancer that is off, or has nobody to move, stops nothing', { snapshot: { ...snapshot(), crs: 'ha-auto-rebalance=1' } }, 'nothing'],
+  [
+    'a balancer that is off, or has nobody to move, stops nothing',
+    { snapshot: { ...clusterState(), crs: 'ha-auto-rebalance=1' } },
+    'nothing',
+  ],
   [
     'words that belong to a balancer that is off stop nothing',
     {
-      snapshot: { ...snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha-auto-rebalance=0,ha-auto-rebalance-margin=5' },
+      snapshot: {
+        ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }),
+        crs: 'ha-auto-rebalance=0,ha-auto-rebalance-margin=5',
+      },
     },
     'nothing',
   ],
   [
     'a running ProxLB stops the run',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }) },
     ['blocker', /deactivate_proxlb: true/],
   ],
   [
     'deactivate_proxlb lets it be stopped',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }), config: config({ deactivate_proxlb: true }) },
+    {
+      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
+      config: config({ deactivate_proxlb: true }),
+    },
     ['info', /will be stopped/],
   ],
   [
     'ProxLB that was started again stops the next node',
     {
-      snapshot: snapshot({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }), lock: ourLock }),
+      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }), lock: ourLock }),
       config: config({ deactivate_proxlb: true }),
       scope: beforeNodeScope('pve3'),
     },
@@ -798,18 +816,21 @@ testCheck('proxlb', [
   ],
   [
     'ProxLB on an excluded node stops the run as well',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }), config: config({ excluded_nodes: ['pve2'] }) },
+    {
+      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
+      config: config({ excluded_nodes: ['pve2'] }),
+    },
     ['blocker', /pve2/],
   ],
   [
     'unknown ProxLB stops the run',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { proxlb: unknownValue('x') }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: unknownValue('x') }) }) },
     ['unknown', /ProxLB/],
   ],
 ]);
 
 test('all blockers of all nodes are told at once', () => {
-  const bad = snapshot({
+  const bad = clusterState({
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { dpkgAudit: knownValue('x') } })),
     guests: [],
   });
@@ -817,7 +838,7 @@ test('all blockers of all nodes are told at once', () => {
 });
 
 /** This is the last check before a reboot. The node is already patched, so its facts may show neither updates nor a reason to reboot. */
-const patched = snapshot({ nodes: [node('pve1'), node('pve2')], guests: [], lock: ourLock });
+const patched = clusterState({ nodes: [node('pve1'), node('pve2')], guests: [], lock: ourLock });
 testCheck('quorum', [
   [
     'a node that is patched already is taken to leave when it is its turn',
@@ -831,7 +852,7 @@ test('a node in maintenance by us, patched and with its disk filled by that, may
     node(name, { facts: { fileSystems: knownValue([{ mountPoint: '/', totalBytes: 100, freeBytes: 5 }]) } }),
   );
   const services = [{ ...vm, maintenanceNode: 'pve2' }];
-  const seen = snapshot({
+  const seen = clusterState({
     nodes,
     lock: ourLock,
     guests: [],
@@ -846,7 +867,7 @@ test('a node in maintenance by us, patched and with its disk filled by that, may
 
 /** pve2 is at 192.0.2.12 and exports a storage. */
 const exported = (server: string, ...guests: readonly GuestFacts[]): CheckInput => ({
-  snapshot: { ...snapshot({ nodes: buildThreeNodes(), guests }), storageServers: { export: server, vault: '192.0.2.50' } },
+  snapshot: { ...clusterState({ nodes: buildThreeNodes(), guests }), storageServers: { export: server, vault: '192.0.2.50' } },
 });
 const onExport = (vmid: number, node: string, tags: readonly string[] = []): GuestFacts =>
   guest(vmid, { node, tags, configFacts: { volumes: [volume('scsi0', 'export')] } });
@@ -887,7 +908,7 @@ testCheck('storage-servers', [
     'a server that could not be located stops the run',
     {
       snapshot: {
-        ...snapshot({ nodes: buildThreeNodes(), guests: [onExport(101, 'pve1')] }),
+        ...clusterState({ nodes: buildThreeNodes(), guests: [onExport(101, 'pve1')] }),
         storageServers: { export: '192.0.2.50' },
         serverLocations: [{ server: '192.0.2.50', addresses: ['192.0.2.50'], unknownBecause: 'pve3: no answer' }],
       },
@@ -898,7 +919,7 @@ testCheck('storage-servers', [
     'a node that stays up goes on serving',
     {
       snapshot: {
-        ...snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')) }), guests: [onExport(101, 'pve1')] }),
+        ...clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')) }), guests: [onExport(101, 'pve1')] }),
         storageServers: { export: '192.0.2.12' },
       },
     },

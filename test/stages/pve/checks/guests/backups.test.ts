@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import type { BackupAttempt, BackupListing } from '../../../../../src/model/guests/backup.ts';
 import type { NodeFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
-import { config, guest, node, packageSet, snapshot } from '../../../../builders.ts';
+import { config, guest, node, packageSet, clusterState } from '../../../../builders.ts';
 import { kernelPending, runCheck, testCheck, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
 const hourMs = 3_600_000;
-const { takenAtMs } = snapshot();
+const { takenAtMs } = clusterState();
 const made = (vmid: number, hours: number): BackupAttempt => ({ vmid, atMs: takenAtMs - hours * hourMs, made: true });
 const failed = (hours: number, vmid?: number): BackupAttempt => ({
   ...(vmid === undefined ? {} : { vmid }),
@@ -21,7 +21,7 @@ function site(backups: Readonly<Record<string, readonly BackupAttempt[]>>, wante
     node(name, { facts: { pending: kernelPending, backups: knownValue(backups[name] ?? []) } }),
   );
   const guests = [guest(101, { name: 'web', node: 'pve2' }), guest(102, { name: 'dns', kind: 'lxc', node: 'pve2' })];
-  return { snapshot: snapshot({ nodes, guests: knownValue(guests) }), config: config({ backups: { newest: wanted } }) };
+  return { snapshot: clusterState({ nodes, guests: knownValue(guests) }), config: config({ backups: { newest: wanted } }) };
 }
 
 testCheck('backups', [
@@ -74,7 +74,7 @@ const offline: BackupListing = { storage: 'usb', backups: unknownValue('storage 
 function required(backupListings: readonly BackupListing[], pending = kernelPending, lock?: string): CheckInput {
   const nodes = ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { pending, backups: knownValue([]) } }));
   const guests = knownValue([guest(101, { name: 'web', node: 'pve2', ...(lock === undefined ? {} : { lock }) })]);
-  return { snapshot: { ...snapshot({ nodes, guests }), backupListings }, config: config({ backups: { newest: '2d' } }) };
+  return { snapshot: { ...clusterState({ nodes, guests }), backupListings }, config: config({ backups: { newest: '2d' } }) };
 }
 
 testCheck('backups', [

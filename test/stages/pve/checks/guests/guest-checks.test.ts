@@ -6,24 +6,28 @@ import type { GuestFacts, ReplicaFacts } from '../../../../../src/model/guests/g
 import type { HaRule } from '../../../../../src/model/cluster/cluster-state.ts';
 import type { GuestPolicy } from '../../../../../src/model/guests/evacuation-method.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../../../src/model/query-result.ts';
-import { config, guest, ha, loneSnapshot, node, service, snapshot, storage, takenAtMs, volume } from '../../../../builders.ts';
+import { config, guest, ha, standaloneNodeState, node, service, clusterState, storage, takenAtMs, volume } from '../../../../builders.ts';
 import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
 /** Places the guests on a cluster whose nodes will all reboot. */
-const where = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: snapshot({ nodes: buildThreeNodes(), guests }) });
+const where = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: clusterState({ nodes: buildThreeNodes(), guests }) });
 /** Places the guests on a cluster that has no updates pending. */
-const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: snapshot({ guests }) });
+const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: clusterState({ guests }) });
 const policy = (asked: CheckInput, default_: GuestPolicy, more: object = {}): CheckInput => ({
   ...asked,
   config: config({ guests: { default: default_, ...more } }),
 });
 /** Builds a standalone node that needs a reboot. */
-const lone = (differs: Parameters<typeof loneSnapshot>[0] = {}): CheckInput => ({
-  snapshot: loneSnapshot({ nodes: [node('pve1', { nodeId: 0, facts: { pending: kernelPending } })], ...differs }),
+const lone = (differs: Parameters<typeof standaloneNodeState>[0] = {}): CheckInput => ({
+  snapshot: standaloneNodeState({ nodes: [node('pve1', { nodeId: 0, facts: { pending: kernelPending } })], ...differs }),
 });
 const haGuest = { ha: { requested: 'started', crmState: 'started' } } as const;
 const withHa = (...guests: readonly GuestFacts[]): CheckInput => ({
-  snapshot: snapshot({ nodes: buildThreeNodes(), guests, ha: knownValue(ha(guests.map((each) => service(`vm:${each.vmid}`, each.node)))) }),
+  snapshot: clusterState({
+    nodes: buildThreeNodes(),
+    guests,
+    ha: knownValue(ha(guests.map((each) => service(`vm:${each.vmid}`, each.node)))),
+  }),
 });
 const stopped: Partial<GuestFacts> = { status: knownValue({ kind: 'stopped' }) };
 
@@ -33,7 +37,7 @@ testCheck('guest-state', [
     where(guest(101), guest(102, { status: knownValue({ kind: 'paused' }) }), guest(103, stopped)),
     'nothing',
   ],
-  ['unknown guests stop the run', { snapshot: snapshot({ guests: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['unknown guests stop the run', { snapshot: clusterState({ guests: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
   [
     'a guest of unknown state stops the run',
     where(guest(101, { status: unknownValue('silent') })),
@@ -89,7 +93,7 @@ testCheck('guest-locks', [
   ['guests without locks are fine', where(guest(101)), 'nothing'],
   [
     'a lock with its task says who works',
-    { snapshot: snapshot({ nodes: buildThreeNodes(), guests: [guest(101, { lock: 'backup' })], tasks: backup }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { lock: 'backup' })], tasks: backup }) },
     ['blocker', /locked \(backup\)/, /task vzdump holds the lock/],
   ],
   [
@@ -158,7 +162,7 @@ testCheck('guest-policy', [
   ['a lone node whose guests may be stopped is fine', policy(lone(), 'shutdown'), 'nothing'],
   ['a lone node without running guests is fine', lone({ guests: [guest(101, stopped)] }), 'nothing'],
   ['a lone node that is not to reboot needs no words', { ...lone(), config: config({ reboot: 'never' }) }, 'nothing'],
-  ['a lone node that needs no reboot is fine', { snapshot: loneSnapshot() }, 'nothing'],
+  ['a lone node that needs no reboot is fine', { snapshot: standaloneNodeState() }, 'nothing'],
 ]);
 
 const pinned = { configFacts: { pinnedBy: ['hostpci0'] } };
@@ -182,7 +186,7 @@ testCheck('guest-moves', [
   ],
   ['a node that stays up gets a warning', atRest(guest(101, pinned)), ['warning', /cannot be migrated/]],
   ['a locked guest is named by its lock only', where(guest(101, { ...pinned, lock: 'backup' })), 'nothing'],
-  ['a lone node has nowhere to move to', { snapshot: loneSnapshot({ guests: [guest(101, pinned)] }) }, 'nothing'],
+  ['a lone node has nowhere to move to', { snapshot: standaloneNodeState({ guests: [guest(101, pinned)] }) }, 'nothing'],
   ['guests of an excluded node need not move', { ...where(guest(101, pinned)), config: config({ excluded_nodes: ['pve1'] }) }, 'nothing'],
 ]);
 
@@ -246,14 +250,14 @@ function replicated(
   const facts = 'known' in replicas ? replicas : knownValue(replicas);
   const one = guest(101, { ...haGuest, configFacts: { volumes: [onTank()] }, replicas: facts, ...differs });
   const manager = { ...ha([service(one.kind === 'lxc' ? 'ct:101' : 'vm:101', 'pve1')]), rules: knownValue(rules) };
-  return { snapshot: snapshot({ nodes: buildThreeNodes(), guests: [one], ha: knownValue(manager) }) };
+  return { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [one], ha: knownValue(manager) }) };
 }
-const sanOnPve1 = snapshot({
+const sanOnPve1 = clusterState({
   nodes: buildThreeNodes(),
   guests: [guest(101, { configFacts: { volumes: [volume('scsi0', 'san')] } })],
   storages: [storage('pve1', 'san', { shared: true })],
 });
-const newerHere = snapshot({
+const newerHere = clusterState({
   nodes: [
     node('pve1', { facts: { pending: kernelPending, versions: knownValue({ 'pve-qemu-kvm': '10.1.2-1' }) } }),
     node('pve2', { facts: { pending: kernelPending } }),

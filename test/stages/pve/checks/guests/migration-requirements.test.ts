@@ -2,7 +2,7 @@
 import type { GuestConfig, GuestFacts, RequiredHostPath } from '../../../../../src/model/guests/guest.ts';
 import type { PathFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
-import { config, guest, node, snapshot, volume } from '../../../../builders.ts';
+import { config, guest, node, clusterState, volume } from '../../../../builders.ts';
 import { kernelPending, testCheck, type CheckInput } from '../check-table.ts';
 
 const missing = { kind: 'missing', executable: false } as const;
@@ -12,7 +12,7 @@ const script = { kind: 'file', executable: true } as const;
 function only(name: string, path: string, there: PathFacts, ...guests: readonly GuestFacts[]): CheckInput {
   const files = (file: PathFacts) => ({ pending: kernelPending, files: { [name]: knownValue({ path, ...file }) } });
   return {
-    snapshot: snapshot({
+    snapshot: clusterState({
       nodes: [node('pve1', { facts: files(script) }), node('pve2', { facts: files(there) }), node('pve3', { facts: files(there) })],
       guests,
     }),
@@ -20,7 +20,7 @@ function only(name: string, path: string, there: PathFacts, ...guests: readonly 
 }
 const ct = (...needs: readonly RequiredHostPath[]): GuestFacts => guest(200, { kind: 'lxc', name: 'dns', configFacts: { needs } });
 const withConfig = (kind: GuestFacts['kind'], configFacts: Partial<GuestConfig>): CheckInput => ({
-  snapshot: snapshot({
+  snapshot: clusterState({
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => node(name, { processors: 8, facts: { pending: kernelPending } })),
     guests: [guest(200, { kind, configFacts })],
   }),

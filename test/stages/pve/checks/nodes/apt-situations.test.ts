@@ -9,18 +9,18 @@ import { isEmptyPackageSet } from '../../../../../src/model/packages/package-set
 import { isBlockingFinding } from '../../../../../src/model/run/finding.ts';
 import { buildClusterPlan } from '../../../../../src/stages/pve/plan/plan.ts';
 import { mayRepairDpkg, listPackagesToReinstall } from '../../../../../src/stages/debian/dpkg-repair.ts';
-import { recordedText } from '../../../../recorded.ts';
+import { readRecordedText } from '../../../../recorded.ts';
 import { source } from '../../../../clients/command-results.ts';
-import { config, node, packageSet, snapshot } from '../../../../builders.ts';
+import { config, node, packageSet, clusterState } from '../../../../builders.ts';
 import { runCheck } from '../check-table.ts';
 
 /** Parses a recorded apt simulation. A recording that omits lines is completed from its summary line. */
 const simulated = (name: string, fix: (text: string) => string = (text) => text) => {
-  const text = fix(name.includes('\n') ? name : recordedText('debian-12', name).replace(/^# .*\n/gm, ''));
+  const text = fix(name.includes('\n') ? name : readRecordedText('debian-12', name).replace(/^# .*\n/gm, ''));
   return parseAptSimulation(text.includes('---- stdout') ? text.slice(text.indexOf('\n', text.indexOf('---- stdout')) + 1) : text, source);
 };
 const site = (pending: ReturnType<typeof parseAptSimulation>) =>
-  snapshot({ nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(pending) } }), node('pve3')] });
+  clusterState({ nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(pending) } }), node('pve3')] });
 const inst =
   (...lines: readonly string[]) =>
   (summary: string) =>
@@ -111,7 +111,7 @@ test('what is deferred by phasing is told apart from what is kept back', () => {
 });
 
 test('a dead source is a failure that a person must mend, not one that passes', () => {
-  for (const line of recordedText('debian-12', 'apt-get-update-partial-failure')
+  for (const line of readRecordedText('debian-12', 'apt-get-update-partial-failure')
     .split('\n')
     .filter((each) => each.startsWith('E: Failed')))
     assert.equal(classifyAptFailure({ stdout: '', stderr: line }).kind, 'other');
@@ -157,7 +157,7 @@ const locked = `Another process has locked the database for writing, and might c
 modifying it, some of the following problems might just be due to that.
 ${audit}`;
 const auditOf = (dpkgAudit: string) =>
-  snapshot({ nodes: [node('pve1'), node('pve2', { facts: { dpkgAudit: knownValue(dpkgAudit) } }), node('pve3')] });
+  clusterState({ nodes: [node('pve1'), node('pve2', { facts: { dpkgAudit: knownValue(dpkgAudit) } }), node('pve3')] });
 const looks = [
   ['before a run, what another program is changing packages is at only tells', locked, { when: 'start' }, ['warning']],
   [

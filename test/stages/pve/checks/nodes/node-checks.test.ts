@@ -2,7 +2,18 @@ import { gib, mib } from '../../../../../src/model/text/format.ts';
 import type { GuestFacts } from '../../../../../src/model/guests/guest.ts';
 import type { FileSystemFacts, HostFacts, RepositoryFacts, ZfsPoolFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
-import { config, emptySet, guest, ha, hostFacts, loneSnapshot, node, packageSet, serviceNames, snapshot } from '../../../../builders.ts';
+import {
+  config,
+  emptyPackageSet,
+  guest,
+  ha,
+  hostFacts,
+  standaloneNodeState,
+  node,
+  packageSet,
+  pveServiceNames,
+  clusterState,
+} from '../../../../builders.ts';
 import { ourLock, clusterWithNodeFacts, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
 const disks = (...rows: readonly (readonly [mountPoint: string, totalBytes: number, freeBytes: number])[]): CheckInput =>
@@ -19,7 +30,7 @@ const turnOfOther = (asked: CheckInput): CheckInput => ({ snapshot: { ...asked.s
 
 const fullRoot = disks(['/', 45 * gib, 3.1 * gib]);
 testCheck('root-space', [
-  ['room on the root file system is fine', { snapshot: snapshot() }, 'nothing'],
+  ['room on the root file system is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'a full root file system stops the run',
     fullRoot,
@@ -81,7 +92,7 @@ testCheck('boot-space', [
 ]);
 
 testCheck('archive-space', [
-  ['room for downloads is fine', { snapshot: snapshot() }, 'nothing'],
+  ['room for downloads is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'too little room where the archives lie stops the run',
     disks(['/', 45 * gib, 30 * gib], ['/var', 10 * gib, 300 * mib]),
@@ -108,7 +119,7 @@ const pools = (differs: Partial<ZfsPoolFacts>) =>
     pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', seen: '', ...differs }],
   });
 testCheck('zfs', [
-  ['no ZFS is fine', { snapshot: snapshot() }, 'nothing'],
+  ['no ZFS is fine', { snapshot: clusterState() }, 'nothing'],
   ['healthy pools are fine', clusterWithNodeFacts({ zfs: knownValue({ kind: 'healthy' }) }), 'nothing'],
   [
     'a degraded pool stops the run',
@@ -141,7 +152,7 @@ testCheck('zfs', [
 ]);
 
 testCheck('dpkg', [
-  ['whole packages are fine', { snapshot: snapshot() }, 'nothing'],
+  ['whole packages are fine', { snapshot: clusterState() }, 'nothing'],
   ['blank lines are whole packages', clusterWithNodeFacts({ dpkgAudit: knownValue('\n') }), 'nothing'],
   [
     'an interrupted dpkg stops the run',
@@ -171,7 +182,7 @@ testCheck('unattended-upgrades', [
 ]);
 
 testCheck('apt-holds', [
-  ['no holds are fine', { snapshot: snapshot() }, 'nothing'],
+  ['no holds are fine', { snapshot: clusterState() }, 'nothing'],
   ['a hold on something else is no concern', clusterWithNodeFacts({ aptHolds: knownValue(['htop']) }), 'nothing'],
   ...['pve-qemu-kvm', 'proxmox-kernel-6.14', 'ceph-osd', 'corosync', 'qemu-server', 'libpve-common-perl', 'linux-image-amd64'].map(
     (name) =>
@@ -196,10 +207,10 @@ const withRepositories = (repositories: readonly RepositoryFacts[], differs: Par
 
 /** Builds a standalone node with these repositories in addition to the default ones. */
 const alone = (...rows: readonly RepositoryFacts[]) => ({
-  snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...rows]) } })] }),
+  snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...rows]) } })] }),
 });
 testCheck('repositories', [
-  ['the same suites everywhere are fine', { snapshot: snapshot() }, 'nothing'],
+  ['the same suites everywhere are fine', { snapshot: clusterState() }, 'nothing'],
   [
     'another mirror of the same suites is fine',
     withRepositories(usual.map((row) => ({ ...row, uri: 'http://mirror.example/x' }))),
@@ -235,13 +246,13 @@ testCheck('repositories', [
   ],
   [
     'no repository of Proxmox VE is a warning',
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { repositories: knownValue(debian('trixie')) } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue(debian('trixie')) } })] }) },
     ['warning', /no Proxmox VE repository/],
   ],
   [
     "a third party's stable is no release of Debian",
     {
-      snapshot: loneSnapshot({
+      snapshot: standaloneNodeState({
         nodes: [node('pve1', { facts: { repositories: knownValue([...usual, pve('main', 'stable', 'https://repos.example/deb')]) } })],
       }),
     },
@@ -249,7 +260,7 @@ testCheck('repositories', [
   ],
   [
     "Debian's stable is another release some day",
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('stable')]) } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('stable')]) } })] }) },
     ['blocker', /another Debian release/, /stable/],
   ],
   [
@@ -263,7 +274,7 @@ testCheck('repositories', [
   [
     "Debian's stable that has become another release stops the run",
     {
-      snapshot: loneSnapshot({
+      snapshot: standaloneNodeState({
         nodes: [
           node('pve1', {
             facts: { repositories: knownValue([...usual, ...debian('stable').map((row) => ({ ...row, codename: 'forky' }))]) },
@@ -275,7 +286,7 @@ testCheck('repositories', [
   ],
   [
     'an entry of the next release stops the run',
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('forky')]) } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('forky')]) } })] }) },
     ['blocker', /pve1 runs trixie/, /forky/],
   ],
   ['an unknown release stops the run', clusterWithNodeFacts({ codename: unknownValue('no os-release') }), ['unknown', /no os-release/]],
@@ -317,7 +328,7 @@ testCheck('repositories', [
   [
     'a mirror of an older Debian stops the run',
     {
-      snapshot: loneSnapshot({
+      snapshot: standaloneNodeState({
         nodes: [
           node('pve1', { facts: { repositories: knownValue([...usual, pve('main', 'bookworm', 'http://mirror.example/debian/')]) } }),
         ],
@@ -348,7 +359,7 @@ const enterprise = [
   pve('pve-enterprise', 'trixie', 'https://enterprise.proxmox.com/debian/pve'),
 ];
 testCheck('subscription', [
-  ['no subscription is fine without the enterprise repository', { snapshot: snapshot() }, 'nothing'],
+  ['no subscription is fine without the enterprise repository', { snapshot: clusterState() }, 'nothing'],
   ['the enterprise repository with a subscription is fine', withRepositories(enterprise, { subscribed: knownValue(true) }), 'nothing'],
   [
     'the enterprise repository without one stops the run',
@@ -388,28 +399,28 @@ testCheck('packages', [
   [
     'a set that takes a package to an older version stops the run',
     clusterWithNodeFacts({
-      pending: knownValue({ ...emptySet, changes: [{ name: 'qemu-server', from: '9.0.22', to: '9.0.9', origin: '' }] }),
+      pending: knownValue({ ...emptyPackageSet, changes: [{ name: 'qemu-server', from: '9.0.22', to: '9.0.9', origin: '' }] }),
     }),
     ['blocker', /would downgrade/, /qemu-server 9\.0\.22 to 9\.0\.9/],
   ],
   [
     'a base system of the next Debian stops the run',
     clusterWithNodeFacts({
-      pending: knownValue({ ...emptySet, changes: [{ name: 'base-files', from: '13.8+deb13u1', to: '14.1', origin: '' }] }),
+      pending: knownValue({ ...emptyPackageSet, changes: [{ name: 'base-files', from: '13.8+deb13u1', to: '14.1', origin: '' }] }),
     }),
     ['blocker', /release of Debian/],
   ],
   [
     'a set that crosses to another release stops the run',
     clusterWithNodeFacts({
-      pending: knownValue({ ...emptySet, changes: [{ name: 'pve-manager', from: '8.4.1', to: '9.0.3', origin: '' }] }),
+      pending: knownValue({ ...emptyPackageSet, changes: [{ name: 'pve-manager', from: '8.4.1', to: '9.0.3', origin: '' }] }),
     }),
     ['blocker', /8\.4\.1 to 9\.0\.3/],
   ],
   [
     'a new minor release is an update',
     clusterWithNodeFacts({
-      pending: knownValue({ ...emptySet, changes: [{ name: 'pve-manager', from: '9.0.3', to: '9.1.1', origin: '' }] }),
+      pending: knownValue({ ...emptyPackageSet, changes: [{ name: 'pve-manager', from: '9.0.3', to: '9.1.1', origin: '' }] }),
     }),
     'nothing',
   ],
@@ -417,9 +428,9 @@ testCheck('packages', [
 ]);
 
 const versions = (...all: readonly string[]) =>
-  snapshot({ nodes: all.map((version, index) => node(`pve${index + 1}`, { facts: { pveVersion: knownValue(version) } })) });
+  clusterState({ nodes: all.map((version, index) => node(`pve${index + 1}`, { facts: { pveVersion: knownValue(version) } })) });
 testCheck('versions', [
-  ['one version everywhere is fine', { snapshot: snapshot() }, 'nothing'],
+  ['one version everywhere is fine', { snapshot: clusterState() }, 'nothing'],
   ['different patches are said', { snapshot: versions('9.0.3', '9.0.10', '9.0.3') }, ['info', /pve1 9\.0\.3, pve2 9\.0\.10/]],
   [
     'different patches are our doing in mid-run',
@@ -435,7 +446,7 @@ testCheck('versions', [
   ['Proxmox VE 8 is supported', { snapshot: versions('8.0.0', '8.0.0', '8.0.0') }, 'nothing'],
   [
     'Proxmox VE 7 is too old',
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { pveVersion: knownValue('7.4.17') } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('7.4.17') } })] }) },
     ['blocker', /too old/],
   ],
   ['the long form of a version is understood', { snapshot: versions('pve-manager/9.0.3/025864202ebb6109', '9.0.3', '9.0.3') }, 'nothing'],
@@ -446,19 +457,19 @@ testCheck('versions', [
   ],
   [
     'a version without a number is unknown',
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { pveVersion: knownValue('devel') } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('devel') } })] }) },
     ['unknown', /devel/],
   ],
 ]);
 
 const offset = (ms: number) => clusterWithNodeFacts({ clockOffsetMs: knownValue(ms) });
 testCheck('clocks', [
-  ['clocks that agree are fine', { snapshot: snapshot() }, 'nothing'],
+  ['clocks that agree are fine', { snapshot: clusterState() }, 'nothing'],
   ['clocks too far apart stop the run', offset(-2600), ['blocker', /pve2 and pve[13] are about 3 s apart/, /pve2 -2600 ms/, /2000 ms/]],
   [
     'two nodes that differ in opposite directions are compared with each other',
     {
-      snapshot: snapshot({
+      snapshot: clusterState({
         nodes: [
           node('pve1'),
           node('pve2', { facts: { clockOffsetMs: knownValue(1500) } }),
@@ -476,7 +487,7 @@ testCheck('clocks', [
 
 const held = knownValue({ path: '/etc/proxroll/hold', text: 'disk swap on Tuesday\n' });
 testCheck('hold', [
-  ['no hold is fine', { snapshot: snapshot() }, 'nothing'],
+  ['no hold is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'a node on hold is left out, and its reason is said',
     clusterWithNodeFacts({ hold: held }),
@@ -499,20 +510,25 @@ testCheck('root-space', [
 ]);
 
 const withService = (name: string, state: string) =>
-  knownValue(Object.fromEntries(serviceNames.map((each) => [each, each === name ? state : 'active'])));
+  knownValue(Object.fromEntries(pveServiceNames.map((each) => [each, each === name ? state : 'active'])));
 testCheck('services', [
-  ['running services are fine', { snapshot: snapshot() }, 'nothing'],
+  ['running services are fine', { snapshot: clusterState() }, 'nothing'],
   ...['pve-cluster', 'corosync', 'pve-ha-lrm', 'pve-ha-crm'].map(
     (name) =>
       [
         `${name} that does not run stops the run, where HA is in use`,
-        { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { services: withService(name, 'failed') }), ha: knownValue(ha([])) }) },
+        { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { services: withService(name, 'failed') }), ha: knownValue(ha([])) }) },
         ['blocker', new RegExp(`${name} is not running on pve2`), /it is failed/],
       ] as const,
   ),
   [
     'pve-ha-lrm that does not run stops the run, where it is unknown whether HA is in use',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { services: withService('pve-ha-lrm', 'inactive') }), ha: unknownValue('x') }) },
+    {
+      snapshot: clusterState({
+        nodes: buildThreeNodes('pve2', { services: withService('pve-ha-lrm', 'inactive') }),
+        ha: unknownValue('x'),
+      }),
+    },
     ['blocker', /pve-ha-lrm/],
   ],
   [
@@ -537,14 +553,14 @@ testCheck('services', [
   ],
   [
     'a lone node has no corosync',
-    { snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { services: withService('corosync', 'inactive') } })] }) },
+    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { services: withService('corosync', 'inactive') } })] }) },
     'nothing',
   ],
   ['unknown services stop the run', clusterWithNodeFacts({ services: unknownValue('x') }), ['unknown', /services of pve2/]],
 ]);
 
 testCheck('failed-units', [
-  ['no failed unit is fine', { snapshot: snapshot() }, 'nothing'],
+  ['no failed unit is fine', { snapshot: clusterState() }, 'nothing'],
   [
     'failed units are a remark',
     clusterWithNodeFacts({ failedUnits: knownValue(['logrotate.service']) }),
@@ -554,7 +570,7 @@ testCheck('failed-units', [
 ]);
 
 testCheck('boot-facts', [
-  ['known facts are fine', { snapshot: snapshot() }, 'nothing'],
+  ['known facts are fine', { snapshot: clusterState() }, 'nothing'],
   ['an unknown boot id stops the run', clusterWithNodeFacts({ bootId: unknownValue('x') }), ['unknown', /boot ID of pve2/]],
   ['unknown kernels stop the run', clusterWithNodeFacts({ kernel: unknownValue('x') }), ['unknown', /kernel pve2/]],
   [
@@ -567,7 +583,7 @@ testCheck('boot-facts', [
 testCheck('zfs', [
   [
     'without a word from a node its checks are silent: ssh has said it',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code: 'login', why: 'x' } }) }) },
+    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code: 'login', why: 'x' } }) }) },
     'nothing',
   ],
   [
@@ -575,7 +591,11 @@ testCheck('zfs', [
     { ...clusterWithNodeFacts({ zfs: unknownValue('x') }), scope: { when: 'start', only: ['pve1'] } },
     'nothing',
   ],
-  ['the healthy facts of the builder are healthy', { snapshot: snapshot({ nodes: [node('pve1', { facts: hostFacts() })] }) }, 'nothing'],
+  [
+    'the healthy facts of the builder are healthy',
+    { snapshot: clusterState({ nodes: [node('pve1', { facts: hostFacts() })] }) },
+    'nothing',
+  ],
 ]);
 
 const once = knownValue({ can: true, by: 'systemd-boot' } as const);
@@ -583,7 +603,7 @@ const cannot = knownValue({ can: false, why: '/boot/grub lies on /dev/mapper/pve
 testCheck('new-kernel', [
   [
     'without a new kernel there is nothing to say',
-    { snapshot: snapshot({ nodes: [node('pve1', { facts: { bootOnce: once } })] }) },
+    { snapshot: clusterState({ nodes: [node('pve1', { facts: { bootOnce: once } })] }) },
     'nothing',
   ],
   [
@@ -605,7 +625,7 @@ testCheck('new-kernel', [
     'a kernel that is pinned is booted as pinned',
     clusterWithNodeFacts({
       bootOnce: once,
-      pending: knownValue(emptySet),
+      pending: knownValue(emptyPackageSet),
       kernel: knownValue({
         running: '6.14.8-2-pve',
         expected: '6.14.11-1-pve',
@@ -640,11 +660,11 @@ testCheck('new-kernel', [
 const gc = { type: 'garbage_collection', id: 'tank', user: 'root@pam', startedAtS: 0 } as const;
 
 function inGuest(on: string, serverTasks: NonNullable<GuestFacts['serverTasks']>): CheckInput {
-  return { snapshot: snapshot({ nodes: buildThreeNodes(), guests: [guest(110, { name: 'pbs', node: on, serverTasks })] }) };
+  return { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [guest(110, { name: 'pbs', node: on, serverTasks })] }) };
 }
 
 testCheck('backup-server', [
-  ['a node without a backup server is fine', { snapshot: snapshot({ nodes: buildThreeNodes() }) }, 'nothing'],
+  ['a node without a backup server is fine', { snapshot: clusterState({ nodes: buildThreeNodes() }) }, 'nothing'],
   ['one that works on nothing is fine', clusterWithNodeFacts({ serverTasks: knownValue([]) }), 'nothing'],
   [
     'one that works stops the run',
@@ -663,7 +683,9 @@ testCheck('backup-server', [
   ],
   [
     'on a node that stays up it is a warning',
-    { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')), serverTasks: knownValue([gc]) }) }) },
+    {
+      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')), serverTasks: knownValue([gc]) }) }),
+    },
     ['warning', /will not be drained or rebooted/],
   ],
   ['on an excluded node it is not judged', excluded(clusterWithNodeFacts({ serverTasks: knownValue([gc]) })), 'nothing'],

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { randomCluster } from '../../../../../bench/random-cluster.ts';
+import { generatePlacementProblem } from '../../../../../bench/random-cluster.ts';
 import { computeMinMovedBytes, simulateGreedyMoves } from '../../../../../src/stages/pve/placement/solver/bounds.ts';
 import type { PlacementGuest, PlacementProblem, PlacementRule } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 import { solvePlacement } from '../../../../../src/stages/pve/placement/solver/solve.ts';
-import { seedsTo, triesAll } from '../../../../seeds-to.ts';
+import { listSelectedSeeds, runsAllTestCases } from '../../../../test-sampling.ts';
 import { SeededRandom, type RandomStream } from '../../../../../sim/runtime/random.ts';
 import { planExists } from './oracle.ts';
 import { brokenPromises } from './replay.ts';
@@ -192,14 +192,14 @@ test('sizes that add up but cannot be packed must be told as impossible once eve
 });
 
 test('the same problem must give the same plan', () => {
-  const of = randomCluster(8, 0.75, new SeededRandom(3).stream('guests'));
+  const of = generatePlacementProblem(8, 0.75, new SeededRandom(3).stream('guests'));
   assert.deepEqual(solvePlacement(of), solvePlacement(of));
 });
 
 test('nobody can do with less than the bound, and moving without a plan needs more or strands guests', () => {
   let worse = 0;
-  for (const seed of seedsTo(40)) {
-    const of = randomCluster(5, 0.65, new SeededRandom(seed).stream('guests'));
+  for (const seed of listSelectedSeeds(40)) {
+    const of = generatePlacementProblem(5, 0.65, new SeededRandom(seed).stream('guests'));
     const plan = solvePlacement(of);
     const naive = simulateGreedyMoves(of, of.turns);
     if (plan.kind !== 'planned') continue;
@@ -207,7 +207,7 @@ test('nobody can do with less than the bound, and moving without a plan needs mo
     assert.ok(naive.stranded.length > 0 || naive.movedBytes >= computeMinMovedBytes(of));
     if (naive.stranded.length > 0 || naive.movedBytes > plan.movedBytes) worse += 1;
   }
-  assert.ok(!triesAll || worse > 20, `only ${worse}`);
+  assert.ok(!runsAllTestCases || worse > 20, `only ${worse}`);
 });
 
 /** Generates a few guests with little spare memory, half of them restricted to some nodes. */
@@ -243,7 +243,7 @@ function smallTightCluster(draw: RandomStream): PlacementProblem {
 
 test('a plan must be found wherever trying everything finds one, and nowhere else', () => {
   const counts = { planned: 0, impossible: 0 };
-  for (const seed of seedsTo(400)) {
+  for (const seed of listSelectedSeeds(400)) {
     const of = smallTightCluster(new SeededRandom(seed).stream('small'));
     const plan = solvePlacement(of);
     const exists = planExists(of);
@@ -251,12 +251,12 @@ test('a plan must be found wherever trying everything finds one, and nowhere els
     if (plan.kind === 'planned') assert.deepEqual(brokenPromises(of, plan.turns), [], `seed ${seed}`);
     counts[exists ? 'planned' : 'impossible'] += 1;
   }
-  assert.ok(!triesAll || (counts.planned > 50 && counts.impossible > 50), JSON.stringify(counts));
+  assert.ok(!runsAllTestCases || (counts.planned > 50 && counts.impossible > 50), JSON.stringify(counts));
 });
 
 /** Generates clusters of any size with every kind of constraint. */
 function anyCluster(draw: RandomStream): PlacementProblem {
-  const base = randomCluster(3 + draw.int(8), 0.4 + draw.next() * 0.4, draw);
+  const base = generatePlacementProblem(3 + draw.int(8), 0.4 + draw.next() * 0.4, draw);
   const tie = draw.chance(0.5);
   const guests = base.guests.map((guest): PlacementGuest => ({
     ...guest,
@@ -288,12 +288,12 @@ function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readon
 
 test('no plan may exceed a node, break a rule, send a guest where it may not run, leave one behind, or fail to bring it home', () => {
   const counts = { planned: 0, impossible: 0, 'not-found': 0 };
-  for (const seed of seedsTo(150)) {
+  for (const seed of listSelectedSeeds(150)) {
     const of = anyCluster(new SeededRandom(seed).stream('any'));
     const plan = solvePlacement(of);
     counts[plan.kind] += 1;
     if (plan.kind === 'planned') assert.deepEqual(brokenPromises(of, plan.turns), [], `seed ${seed}`);
     else assert.ok(plan.missingBytes > 0 || plan.kind === 'not-found', `seed ${seed}: ${JSON.stringify(plan)}`);
   }
-  assert.ok(!triesAll || counts.planned > 50, JSON.stringify(counts));
+  assert.ok(!runsAllTestCases || counts.planned > 50, JSON.stringify(counts));
 });

@@ -13,31 +13,31 @@ import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
 import type { ResumePolicy } from '../sim/scenario/runner-types.ts';
 import type { ScenarioExpectations, Scenario } from '../sim/scenario/scenario.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../sim/runtime/shell.ts';
-import { TurnWatch, type Turn } from './turns.ts';
+import { InjectionPointCollector, type InjectionPointKind } from './injection-points.ts';
 
 export interface SweepFault {
   readonly title: string;
   /** Whether the fault is injected at shell calls or at writes. They are counted across all restarts of proxroll. */
   readonly counts: 'calls' | 'writes';
   /** Injects the fault at the first call or write that matches the predicate. */
-  readonly at: (isTarget: IsIt) => (context: FaultContext) => ShellHooks;
+  readonly at: (isTarget: TargetPredicate) => (context: FaultContext) => ShellHooks;
   /**
    * The damage that the fault itself causes, which the expectations must tolerate. `power` and `peer` reboot a node. All three can stop a
    * guest (such as a container whose migration failed), and the HA manager may leave guests on other nodes.
    */
   readonly harms?: 'link' | 'power' | 'peer';
   /** The kinds of injection points to use when duplicates are skipped. The default is `states` or `writes`, depending on `counts`. */
-  readonly among?: readonly Turn[];
+  readonly among?: readonly InjectionPointKind[];
 }
 
 /** Identifies a shell call or a write. */
-interface Counted {
+interface CallOrWrite {
   /** Its number, counted from 1 across all restarts of proxroll. */
   readonly count: number;
   readonly elapsedMs: number;
   readonly changes: boolean;
 }
-type IsIt = (one: Counted) => boolean;
+type TargetPredicate = (one: CallOrWrite) => boolean;
 
 export interface SweepCase {
   readonly fault: SweepFault;
@@ -72,24 +72,29 @@ export const sweepFaults: readonly SweepFault[] = [
   {
     title: 'refused',
     counts: 'calls',
-    at: (isTarget) => once(isTarget, 'before', (_context, one) => refusal(one)),
+    at: (isTarget) => injectOnce(isTarget, 'before', (_context, one) => refuseCall(one)),
     among: ['states', 'changes'],
   },
-  { title: 'answer lost', counts: 'calls', at: (isTarget) => once(isTarget, 'after', () => lost), among: ['states', 'changes'] },
+  {
+    title: 'answer lost',
+    counts: 'calls',
+    at: (isTarget) => injectOnce(isTarget, 'after', () => lostResponse),
+    among: ['states', 'changes'],
+  },
   { title: 'link cut for a minute', counts: 'calls', at: cutLink, harms: 'link' },
   { title: 'own node power cut', counts: 'calls', at: cutOwnPower, harms: 'power' },
   { title: 'peer power cut', counts: 'calls', at: cutPeerPower, harms: 'peer' },
-  { title: 'disk full', counts: 'writes', at: atWrite(agentFaults.diskFull()) },
+  { title: 'disk full', counts: 'writes', at: injectAtWrite(agentFaults.diskFull()) },
   // Writes need their own kill fault, because there may be no shell call between two writes.
-  { title: 'killed as it writes', counts: 'writes', at: atWrite(agentFaults.kill(soonMs)) },
+  { title: 'killed as it writes', counts: 'writes', at: injectAtWrite(agentFaults.kill(soonMs)) },
 ];
 
 /**
  * Lists every fault at every point where it can be injected, in order.
- * @param known Hashes of the execution paths of earlier scenarios. If given, duplicate points are skipped (see `turns.ts`).
+ * @param known Hashes of the execution paths of earlier scenarios. If given, duplicate points are skipped (see `injection-points.ts`).
  */
-export async function sweepCases(scenario: Scenario, main: AgentMain, known?: Set<string>): Promise<readonly SweepCase[]> {
-  const watch = new TurnWatch(scenario, known ?? new Set());
+export async function listSweepCases(scenario: Scenario, main: AgentMain, known?: Set<string>): Promise<readonly SweepCase[]> {
+  const watch = new InjectionPointCollector(scenario, known ?? new Set());
   const counted = await runScenario(scenario, main, { hooks: [watch.hook] });
   return sweepFaults.flatMap((fault) => {
     const { counts, among = [counts === 'writes' ? 'writes' : 'states'] } = fault;
@@ -103,22 +108,22 @@ function upTo(size: number): readonly number[] {
 }
 
 /** Runs the scenario with one injected fault. */
-export async function sweepOne(scenario: Scenario, main: AgentMain, place: SweepCase | SweepMoment): Promise<SweepResult> {
+export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, place: SweepCase | SweepMoment): Promise<SweepResult> {
   const { fault } = place;
   const onlyChanges = fault.among !== undefined && !fault.among.includes('states');
   let count = 0;
-  const isTarget: IsIt = (one) => {
+  const isTarget: TargetPredicate = (one) => {
     const is = 'count' in place ? one.count === place.count : one.elapsedMs >= place.fromMs && (one.changes || !onlyChanges);
     if (is) ({ count } = one);
     return is;
   };
-  const expect = fault.harms === undefined ? scenario.expect : withoutHarm(scenario, fault.harms);
+  const expect = fault.harms === undefined ? scenario.expect : relaxExpectations(scenario, fault.harms);
   const rehearsal = await runScenario({ ...scenario, expect }, main, {
     hooks: [fault.at(isTarget)],
-    resumePolicy: patience(scenario),
+    resumePolicy: buildResumePolicy(scenario),
     settleMs,
   });
-  return { rehearsal, count, wrong: wrongIn(rehearsal, scenario, fault) };
+  return { rehearsal, count, wrong: findProblems(rehearsal, scenario, fault) };
 }
 
 /**
@@ -126,7 +131,7 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
  * outcome; then the run only has to end without violating an invariant. The same applies if a power cut stops guests that nothing restarts,
  * or that the HA manager moves elsewhere.
  */
-function wrongIn(
+function findProblems(
   { ending, problems, earlierEndings }: ScenarioResult,
   { expect, world, do: actions }: Scenario,
   { harms }: SweepFault,
@@ -146,11 +151,11 @@ function wrongIn(
 /**
  * The simulated operator follows a pause's advice after ten minutes and resumes. Eight attempts outlast the longest wait in any scenario.
  */
-function patience({ config }: Scenario): ResumePolicy {
+function buildResumePolicy({ config }: Scenario): ResumePolicy {
   return { afterMs: 600_000, times: 8, repair: createSimOperator(config) };
 }
 
-function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
+function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
   const settings = configSchema.parse(config);
   // If a guest was shut down for a move that cannot continue, it is started where it is and not interrupted again to move it back.
   const elsewhere = Object.entries(world.guests ?? {}).filter(
@@ -160,9 +165,9 @@ function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power'
   const uncounted = { interruptions: undefined };
   return {
     ...expect,
-    nodes: forEach(expect.nodes, harm === 'link' ? {} : { reboots: undefined }),
+    nodes: overrideEach(expect.nodes, harm === 'link' ? {} : { reboots: undefined }),
     guests: {
-      ...forEach(expect.guests, uncounted),
+      ...overrideEach(expect.guests, uncounted),
       ...Object.fromEntries(
         elsewhere.map(([vmid]) => [vmid, { ...expect.guests?.[vmid], ...uncounted, 'at-home': undefined, on: undefined }]),
       ),
@@ -170,17 +175,17 @@ function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power'
   };
 }
 
-function forEach(states: Readonly<Record<string, object>> | undefined, change: object): Record<string, object> {
+function overrideEach(states: Readonly<Record<string, object>> | undefined, change: object): Record<string, object> {
   return Object.fromEntries(Object.entries(states ?? {}).map(([name, state]) => [name, { ...state, ...change }]));
 }
 
 type When = 'before' | 'after';
-type Hooked = (context: FaultContext, call: ShellCall, count: number) => ShellHookVerdict | undefined;
+type FaultHook = (context: FaultContext, call: ShellCall, count: number) => ShellHookVerdict | undefined;
 
-const lost: ShellHookVerdict = { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
+const lostResponse: ShellHookVerdict = { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
 
 /** Refuses the connection. The local node needs no connection, so its commands fail instead. */
-function refusal({ own, commands }: ShellCall): ShellHookVerdict {
+function refuseCall({ own, commands }: ShellCall): ShellHookVerdict {
   if (!own) return { do: 'fail', kind: 'unreachable', detail: 'the simulator refused it' };
   return {
     do: 'answer',
@@ -189,7 +194,7 @@ function refusal({ own, commands }: ShellCall): ShellHookVerdict {
 }
 
 /** Calls are counted here because the count must continue across restarts, and each process has a new shell. */
-function once(isTarget: IsIt, when: When, act: Hooked): (context: FaultContext) => ShellHooks {
+function injectOnce(isTarget: TargetPredicate, when: When, act: FaultHook): (context: FaultContext) => ShellHooks {
   return (context) => {
     const beganMs = context.world.timers.now();
     let seen = 0;
@@ -205,15 +210,15 @@ function once(isTarget: IsIt, when: When, act: Hooked): (context: FaultContext) 
   };
 }
 
-function kill(isTarget: IsIt, when: When, backMs: number): (context: FaultContext) => ShellHooks {
-  return once(isTarget, when, (context) => {
+function kill(isTarget: TargetPredicate, when: When, backMs: number): (context: FaultContext) => ShellHooks {
+  return injectOnce(isTarget, when, (context) => {
     injectFault(context, agentFaults.kill(backMs));
     return { do: 'never' };
   });
 }
 
-function cutLink(isTarget: IsIt): (context: FaultContext) => ShellHooks {
-  return once(isTarget, 'before', (context, { host }) => {
+function cutLink(isTarget: TargetPredicate): (context: FaultContext) => ShellHooks {
+  return injectOnce(isTarget, 'before', (context, { host }) => {
     if (context.world.findNode(host) === undefined) return undefined;
     injectFault(context, nodeFaults.losesLink(host));
     context.world.timers.after(outageMs, () => injectFault(context, nodeFaults.getsLink(host)));
@@ -222,16 +227,16 @@ function cutLink(isTarget: IsIt): (context: FaultContext) => ShellHooks {
 }
 
 /** Power-cycles the local node. Its next boot starts proxroll again. */
-function cutOwnPower(isTarget: IsIt): (context: FaultContext) => ShellHooks {
-  return once(isTarget, 'before', (context) => {
+function cutOwnPower(isTarget: TargetPredicate): (context: FaultContext) => ShellHooks {
+  return injectOnce(isTarget, 'before', (context) => {
     injectFault(context, nodeFaults.powerCycles(context.agent.ownNode));
     return { do: 'never' };
   });
 }
 
 /** Power-cycles the node that receives the call. For calls to the local node, the other nodes take turns. */
-function cutPeerPower(isTarget: IsIt): (context: FaultContext) => ShellHooks {
-  return once(isTarget, 'before', (context, { host, own }, count) => {
+function cutPeerPower(isTarget: TargetPredicate): (context: FaultContext) => ShellHooks {
+  return injectOnce(isTarget, 'before', (context, { host, own }, count) => {
     const peers = context.world.nodes.map(({ name }) => name).filter((name) => name !== context.agent.ownNode);
     const victim = own ? peers[count % peers.length] : context.world.findNode(host)?.name;
     if (victim !== undefined) injectFault(context, nodeFaults.powerCycles(victim));
@@ -239,7 +244,7 @@ function cutPeerPower(isTarget: IsIt): (context: FaultContext) => ShellHooks {
   });
 }
 
-function atWrite(fault: Fault): SweepFault['at'] {
+function injectAtWrite(fault: Fault): SweepFault['at'] {
   return (isTarget) => (context) => {
     const beganMs = context.world.timers.now();
     let injected = false;

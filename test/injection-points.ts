@@ -14,20 +14,20 @@ import type { ShellHooks } from '../sim/runtime/shell.ts';
  * kill before it.
  * - `writes`: a write to the state folder.
  */
-export type Turn = 'states' | 'changes' | 'writes';
+export type InjectionPointKind = 'states' | 'changes' | 'writes';
 
-export type Turns = Readonly<Record<Turn, Set<number>>>;
+export type InjectionPointsByKind = Readonly<Record<InjectionPointKind, Set<number>>>;
 
 /** Collects the distinct calls and writes of a run, numbered from 1 across all restarts of proxroll. */
-export class TurnWatch {
-  readonly turns: Turns = { states: new Set(), changes: new Set(), writes: new Set() };
+export class InjectionPointCollector {
+  readonly turns: InjectionPointsByKind = { states: new Set(), changes: new Set(), writes: new Set() };
   readonly #known: Set<string>;
   #pathHash: string;
 
   /** @param known Hashes of the execution paths of earlier scenarios. This scenario's are added. */
   constructor({ intent: _intent, file: _file, do: _actions, expect: _expect, ...beginning }: Scenario, known: Set<string>) {
     this.#known = known;
-    this.#pathHash = hashOf(JSON.stringify(beginning));
+    this.#pathHash = hashText(JSON.stringify(beginning));
   }
 
   readonly hook = ({ world, agent }: FaultContext): ShellHooks => {
@@ -45,7 +45,7 @@ export class TurnWatch {
       before: ({ host, commands }) => {
         count++;
         const commandLines = commands.map(({ argv }) => argv.join(' ')).join('\n');
-        this.#pathHash = hashOf(
+        this.#pathHash = hashText(
           `${this.#pathHash} ${world.timers.now()} ${world.log.entries.length} ${agent.disk.writes} ${host} ${commandLines}`,
         );
         const isNew = !this.#known.has(this.#pathHash);
@@ -63,6 +63,6 @@ export class TurnWatch {
   };
 }
 
-function hashOf(text: string): string {
+function hashText(text: string): string {
   return createHash('md5').update(text).digest('base64');
 }

@@ -1,6 +1,6 @@
 /**
  * A simulated installation that uses every stage: nodes, patched guests, a backup server, a NAS, network devices, a certificate and an
- * exporter. `node --import tsx test/household.ts` prints the state folder after a whole run, which `test/released/` records per release.
+ * exporter. `node --import tsx test/all-stages-service.ts` prints the state folder after a whole run, which `test/released/` records per release.
  */
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -10,7 +10,7 @@ import { simulatedUnifiKey } from '../sim/services/unifi-controller.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 
-export async function household(): Promise<SimulatedProgram> {
+export async function createAllStagesService(): Promise<SimulatedProgram> {
   const { world, ownNode, config } = parseScenario(readFileSync(new URL('household.yaml', import.meta.url), 'utf8'), 'household.yaml');
   const places: SecretSourceAccess = {
     env: () => simulatedUnifiKey,
@@ -22,7 +22,7 @@ export async function household(): Promise<SimulatedProgram> {
 }
 
 async function printStateFolder(): Promise<void> {
-  const service = await household();
+  const service = await createAllStagesService();
   await service.calls(['plan']);
   await service.runs();
   const kept = [...service.disk.files].filter(([path]) => !/\/report\.\w+$/.test(path)).sort();

@@ -4,14 +4,14 @@
  */
 import type { JournalEntry } from '../src/model/run/event.ts';
 import type { World } from '../sim/world/world.ts';
-import { gaps, type Interval } from './intervals.ts';
+import { findIntervalGaps, type TimeInterval } from './intervals.ts';
 import type { SimulatedRun } from './simulated-run.ts';
 
 /** Returns the intervals of package work, migrations and boots. A boot lasts from the reboot request until the node rejoins. */
-export function realWork(world: World): readonly Interval[] {
+export function findUnavoidableWorkIntervals(world: World): readonly TimeInterval[] {
   const { entries } = world.log;
   return entries.flatMap(({ event, atMs }, at) => {
-    const ends = endOf(event);
+    const ends = getEndEventPredicate(event);
     if (ends === undefined) return [];
     const end = entries.slice(at + 1).find((later) => ends(later.event));
     return end === undefined ? [] : [{ fromMs: atMs, toMs: end.atMs }];
@@ -21,7 +21,7 @@ export function realWork(world: World): readonly Interval[] {
 type WorldEvent = World['log']['entries'][number]['event'];
 
 /** Returns a predicate for the event that ends the work which this event starts, or undefined if it starts none. */
-function endOf(event: WorldEvent): ((later: WorldEvent) => boolean) | undefined {
+function getEndEventPredicate(event: WorldEvent): ((later: WorldEvent) => boolean) | undefined {
   switch (event.type) {
     case 'apt.started':
       return (later) => later.type === 'apt.ended' && later.node === event.node && later.what === event.what;
@@ -41,7 +41,11 @@ function endOf(event: WorldEvent): ((later: WorldEvent) => boolean) | undefined 
  * - while the manager reports a service as moving, which lasts until the round after its arrival and blocks the next node;
  * - from the moment a rebooted node rejoins until its first metrics are broadcast.
  */
-export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world' | 'calls' | 'haMoves'>): readonly Interval[] {
+export function findClusterWaitIntervals({
+  world,
+  calls,
+  haMoves,
+}: Pick<SimulatedRun, 'world' | 'calls' | 'haMoves'>): readonly TimeInterval[] {
   const { entries } = world.log;
   const requests = calls.flatMap(({ atMs, commands }) => {
     const [program, command, , verb, node] = commands[0]?.argv ?? [];
@@ -65,15 +69,18 @@ export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world
 }
 
 /** Returns the interval from the journal's first event to its last. */
-export function wallOf(journal: readonly JournalEntry[]): Interval {
+export function getJournalTimeSpan(journal: readonly JournalEntry[]): TimeInterval {
   return { fromMs: journal[0]?.at ?? 0, toMs: journal.at(-1)?.at ?? 0 };
 }
 
 /** Sums the time outside `work` by step kind, largest first. `discovery` is the time between steps. */
-export function timeByStep(journal: readonly JournalEntry[], work: readonly Interval[]): readonly (readonly [kind: string, ms: number])[] {
+export function sumOverheadByStepKind(
+  journal: readonly JournalEntry[],
+  work: readonly TimeInterval[],
+): readonly (readonly [kind: string, ms: number])[] {
   const sums = new Map<string, number>();
-  for (const gap of gaps(work, wallOf(journal)))
-    for (const { kind, fromMs, toMs } of stepsOf(journal)) {
+  for (const gap of findIntervalGaps(work, getJournalTimeSpan(journal)))
+    for (const { kind, fromMs, toMs } of splitJournalByStep(journal)) {
       const ms = Math.min(toMs, gap.toMs) - Math.max(fromMs, gap.fromMs);
       if (ms > 0) sums.set(kind, (sums.get(kind) ?? 0) + ms);
     }
@@ -81,7 +88,7 @@ export function timeByStep(journal: readonly JournalEntry[], work: readonly Inte
 }
 
 /** Splits the journal into consecutive intervals, each labelled with the step in progress. Of parallel steps, the earliest one counts. */
-function stepsOf(journal: readonly JournalEntry[]): readonly (Interval & { readonly kind: string })[] {
+function splitJournalByStep(journal: readonly JournalEntry[]): readonly (TimeInterval & { readonly kind: string })[] {
   const inProgress: string[] = [];
   return journal.slice(0, -1).map(({ event, at }, index) => {
     if (event.type === 'step.started') inProgress.push(event.step);

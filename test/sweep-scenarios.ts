@@ -9,19 +9,19 @@ import { RandomStream } from '../sim/runtime/random.ts';
 import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
 import type { Scenario } from '../sim/scenario/scenario.ts';
-import { sweepCases, sweepFaults, sweepOne } from './sweep-places.ts';
-import type { SweepCase, SweepMoment, SweepResult } from './sweep-places.ts';
-import { scenarioNames, scenariosFolder } from './golden-log.ts';
+import { listSweepCases, sweepFaults, runScenarioWithFault } from './sweep-faults.ts';
+import type { SweepCase, SweepMoment, SweepResult } from './sweep-faults.ts';
+import { listScenarioNames, scenariosFolder } from './golden-log.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
-export interface Swept {
+export interface SweepScenario {
   readonly name: string;
   readonly scenario: Scenario;
 }
 
 const patched = 'packages-pending: 0, reboots: 1, maintenance: false, up: true, member: true, whole: true';
 const untouched = 'guests: { each: { running: true, interruptions: 0, at-home: true } }';
-const settled: Readonly<Record<string, string>> = {
+const faultFreeScenarios: Readonly<Record<string, string>> = {
   'settled-three-nodes': `intent: Three nodes must be patched\nworld: three-nodes\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
   // pve5 has no updates, one guest cannot migrate and is configured to shut down, and containers migrate by restarting.
   'settled-five-nodes': `intent: Five nodes with HA must be patched\nworld: five-nodes\nconfig: { guests: { by_vmid: { '111': shutdown } } }
@@ -32,57 +32,63 @@ expect: { run: finished, nodes: { each: { packages-pending: 0, reboots: 1, up: t
 };
 
 /** The fault-free scenarios come first. */
-export function sweptNames(): readonly string[] {
-  return [...Object.keys(settled), ...scenarioNames().filter((name) => existsSync(join(scenariosFolder, name, 'scenario.yaml')))];
+export function listSweepScenarioNames(): readonly string[] {
+  return [
+    ...Object.keys(faultFreeScenarios),
+    ...listScenarioNames().filter((name) => existsSync(join(scenariosFolder, name, 'scenario.yaml'))),
+  ];
 }
 
 /** @throws ScenarioFileError if the scenario is invalid. */
-export function readSwept(name: string): Swept {
-  const inline = settled[name];
+export function readSweepScenario(name: string): SweepScenario {
+  const inline = faultFreeScenarios[name];
   const path = join(scenariosFolder, name, 'scenario.yaml');
   return { name, scenario: inline === undefined ? parseScenario(readFileSync(path, 'utf8'), name) : parseScenario(inline, name) };
 }
 
-interface Of {
+interface NamedScenario {
   readonly name: string;
   readonly scenario: Scenario;
 }
-export type SweepPlace = SweepCase & Of;
-export type Struck = SweepPlace | (SweepMoment & Of);
+export type FaultInjectionPoint = SweepCase & NamedScenario;
+export type FaultInjectionTarget = FaultInjectionPoint | (SweepMoment & NamedScenario);
 
 /**
  * Lists the injection points of a scenario.
- * @param known If given, points that duplicate those of earlier calls with the same set are skipped (see `test/turns.ts`).
+ * @param known If given, points that duplicate those of earlier calls with the same set are skipped (see `test/injection-points.ts`).
  */
-export async function placesOf({ name, scenario }: Swept, known?: Set<string>): Promise<readonly SweepPlace[]> {
-  return (await sweepCases(scenario, runProxrollAgent, known)).map((place) => ({ name, scenario, ...place }));
+export async function listFaultInjectionPoints(
+  { name, scenario }: SweepScenario,
+  known?: Set<string>,
+): Promise<readonly FaultInjectionPoint[]> {
+  return (await listSweepCases(scenario, runProxrollAgent, known)).map((place) => ({ name, scenario, ...place }));
 }
 
 /** The built-in fault-free scenarios have no golden log. */
-export function hasLog({ name }: Swept): boolean {
-  return existsSync(logOf(name));
+export function hasGoldenLog({ name }: SweepScenario): boolean {
+  return existsSync(getGoldenLogPath(name));
 }
 
-export function logOf(name: string): string {
+export function getGoldenLogPath(name: string): string {
   return join(scenariosFolder, name, 'expected.log');
 }
 
 /**
  * Samples times at which the golden log shows an event, and pairs each with a fault. It skips the part of the log that an earlier scenario
- * shares. Unlike `placesOf`, it does not need to run the scenario.
+ * shares. Unlike `listFaultInjectionPoints`, it does not need to run the scenario.
  * @param known Hashes of the log prefixes of earlier scenarios. This scenario's are added.
  */
-export function momentsOf(
-  { name, scenario }: Swept,
+export function sampleFaultTimesFromLog(
+  { name, scenario }: SweepScenario,
   known: Set<string>,
   { size, seed, faults }: { readonly size: number; readonly seed: number; readonly faults: readonly string[] },
-): readonly (SweepMoment & Of)[] {
+): readonly (SweepMoment & NamedScenario)[] {
   const { intent: _intent, file: _file, do: _actions, expect: _expect, ...beginning } = scenario;
-  let prefixHash = hashOf(JSON.stringify(beginning));
-  const times = readFileSync(logOf(name), 'utf8')
+  let prefixHash = hashText(JSON.stringify(beginning));
+  const times = readFileSync(getGoldenLogPath(name), 'utf8')
     .split('\n')
     .flatMap((line) => {
-      prefixHash = hashOf(`${prefixHash}${line}`);
+      prefixHash = hashText(`${prefixHash}${line}`);
       const [, hours, minutes, seconds] = /^T\+(\d+):(\d\d):(\d\d) /.exec(line) ?? [];
       if (known.has(prefixHash) || seconds === undefined) return [];
       known.add(prefixHash);
@@ -90,18 +96,18 @@ export function momentsOf(
     });
   const random = new RandomStream(`sweep/${seed}/${name}`, false);
   const among = sweepFaults.filter(({ title }) => faults.includes(title));
-  return sampleOf([...new Set(times)], size, seed).flatMap((timeMs) => {
+  return sampleEvenly([...new Set(times)], size, seed).flatMap((timeMs) => {
     const fault = among[Math.floor(random.next() * among.length)];
     return fault === undefined ? [] : [{ name, scenario, fault, fromMs: timeMs + Math.floor(random.next() * 1_000) }];
   });
 }
 
-export function strikeAt(place: Struck): Promise<SweepResult> {
-  return sweepOne(place.scenario, runProxrollAgent, place);
+export function runWithFaultAt(place: FaultInjectionTarget): Promise<SweepResult> {
+  return runScenarioWithFault(place.scenario, runProxrollAgent, place);
 }
 
 /** Picks `size` items that are spread evenly over the list. The seed determines which ones. */
-export function sampleOf<T>(places: readonly T[], size: number, seed: number): readonly T[] {
+export function sampleEvenly<T>(places: readonly T[], size: number, seed: number): readonly T[] {
   if (size >= places.length) return places;
   const stream = new RandomStream(`sweep/${seed}`, false);
   const width = places.length / size;
@@ -109,27 +115,27 @@ export function sampleOf<T>(places: readonly T[], size: number, seed: number): r
 }
 
 /** Formats the problems at an injection point, with the command that reproduces them. */
-export function failureText(target: Struck, { rehearsal, count, wrong }: SweepResult): string {
+export function formatSweepFailure(target: FaultInjectionTarget, { rehearsal, count, wrong }: SweepResult): string {
   const place = { ...target, count };
-  const before = rehearsal.earlierEndings.map(endingText);
+  const before = rehearsal.earlierEndings.map(formatScenarioEnding);
   return [
     `${place.name}: ${place.fault.title} at ${place.fault.counts === 'calls' ? 'call' : 'write'} ${place.count}`,
     ...wrong.map((text) => `  ${text}`),
     ...(before.length === 0 ? [] : [`  before that: ${before.join(', ')}`]),
-    `  again: ${commandFor(place)}`,
+    `  again: ${formatSweepCommand(place)}`,
   ].join('\n');
 }
 
 /** Formats how a run ended, such as `paused (rejoin.deadline)`. */
-export function endingText(ending: ScenarioEnding): string {
+export function formatScenarioEnding(ending: ScenarioEnding): string {
   const why = 'why' in ending ? ending.why : ending.code;
   return why === undefined ? ending.kind : `${ending.kind} (${why})`;
 }
 
-export function commandFor({ name, fault, count }: Omit<SweepPlace, 'scenario'>): string {
+export function formatSweepCommand({ name, fault, count }: Omit<FaultInjectionPoint, 'scenario'>): string {
   return `npm run sweep -- ${name} --fault '${fault.title}' --at ${count}`;
 }
 
-function hashOf(text: string): string {
+function hashText(text: string): string {
   return createHash('md5').update(text).digest('base64');
 }

@@ -2,9 +2,9 @@
 import { runPreflightChecks } from '../src/stages/pve/checks/preflight.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders.ts';
-import { largeSite } from './large-site.ts';
+import { buildLargeClusterState } from './large-cluster.ts';
 
 const [nodes = 4, guests = 20] = process.argv.slice(2).map(Number);
-const state = largeSite({ nodes, guests });
+const state = buildLargeClusterState({ nodes, guests });
 runPreflightChecks(state, config(), { when: 'start', run: 'bench' });
 buildClusterPlan(state, config(), []);

@@ -3,10 +3,10 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { ParseArgsConfig } from 'node:util';
-import './seldom-compiled.ts';
+import './v8-tuning.ts';
 
 /** The tool did not run, because its arguments were invalid or only the usage was requested. */
-export class NotRun extends Error {
+export class ToolUsageError extends Error {
   constructor(
     message: string,
     readonly exitCode: 0 | 2 = 2,
@@ -20,13 +20,13 @@ export class NotRun extends Error {
  * @param url The tool's `import.meta.url`.
  * @param tool Returns the exit code.
  */
-export async function ifStarted(url: string, tool: (args: readonly string[]) => Promise<0 | 1>): Promise<void> {
+export async function runIfEntryPoint(url: string, tool: (args: readonly string[]) => Promise<0 | 1>): Promise<void> {
   const [, program, ...args] = process.argv;
   if (program === undefined || realpathSync(program) !== fileURLToPath(url)) return;
   try {
     process.exitCode = await tool(args);
   } catch (error) {
-    if (!(error instanceof NotRun)) throw error;
+    if (!(error instanceof ToolUsageError)) throw error;
     (error.exitCode === 0 ? process.stdout : process.stderr).write(error.message);
     process.exitCode = error.exitCode;
   }
@@ -34,18 +34,18 @@ export async function ifStarted(url: string, tool: (args: readonly string[]) => 
 
 /**
  * Parses command-line arguments.
- * @throws NotRun with the usage text if they are invalid or include `--help`.
+ * @throws ToolUsageError with the usage text if they are invalid or include `--help`.
  */
-export function wordsOf<const T extends ParseArgsConfig>(
+export function parseToolArgs<const T extends ParseArgsConfig>(
   args: readonly string[],
   config: T,
   usage: string,
 ): ReturnType<typeof parseArgs<T>> {
-  if (args.includes('--help') || args.includes('-h')) throw new NotRun(usage, 0);
+  if (args.includes('--help') || args.includes('-h')) throw new ToolUsageError(usage, 0);
   try {
     const all: T = { ...config, args: [...args] };
     return parseArgs(all);
   } catch (error) {
-    throw new NotRun(`${error instanceof Error ? error.message : String(error)}\n${usage}`);
+    throw new ToolUsageError(`${error instanceof Error ? error.message : String(error)}\n${usage}`);
   }
 }

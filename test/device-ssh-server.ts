@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 
-interface Device {
+interface DeviceSshOptions {
   readonly address: string;
   /** Defaults to any free port. */
   readonly port?: number;
@@ -20,29 +20,37 @@ interface Device {
   readonly isOld?: boolean;
 }
 
-export interface ServedDevice {
+export interface DeviceSshServer {
   readonly port: number;
   close(): void;
 }
 
 /** All fake devices share one host key, because generating a key is slow. */
-export const deviceKey = ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 }).private;
+export const deviceHostKey = ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 }).private;
 
 /** Returns the host key's fingerprint in the format that UniFi controllers report. */
-export function deviceFingerprint(hash: 'md5' | 'sha256' = 'md5'): string {
-  const key = ssh2.utils.parseKey(deviceKey);
+export function getDeviceHostKeyFingerprint(hash: 'md5' | 'sha256' = 'md5'): string {
+  const key = ssh2.utils.parseKey(deviceHostKey);
   if (key instanceof Error) throw key;
   if (hash === 'sha256') return `SHA256:${createHash('sha256').update(key.getPublicSSH()).digest('base64').slice(0, 43)}`;
   return (createHash('md5').update(key.getPublicSSH()).digest('hex').match(/../g) ?? []).join(':');
 }
 
-export async function serveDevice({ address, port = 0, user, password, uptime, reboot, isOld }: Device): Promise<ServedDevice> {
+export async function startDeviceSshServer({
+  address,
+  port = 0,
+  user,
+  password,
+  uptime,
+  reboot,
+  isOld,
+}: DeviceSshOptions): Promise<DeviceSshServer> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-device-'));
   const [uptimeFile, rebootMarker] = [join(folder, 'uptime'), join(folder, 'order')];
   writeFileSync(join(folder, 'cat'), `#!/bin/sh\nexec /bin/cat '${uptimeFile}'\n`, { mode: 0o755 });
   writeFileSync(join(folder, 'reboot'), `#!/bin/sh\n: >'${rebootMarker}'\n`, { mode: 0o755 });
   const server = new ssh2.Server(
-    { hostKeys: [deviceKey], ...(isOld === true ? { algorithms: { serverHostKey: ['ssh-rsa'] } } : {}) },
+    { hostKeys: [deviceHostKey], ...(isOld === true ? { algorithms: { serverHostKey: ['ssh-rsa'] } } : {}) },
     (client) => {
       client.on('error', () => undefined);
       client.on('authentication', (auth) => {

@@ -1,7 +1,7 @@
 /** Runs Node programs as child processes and measures them. */
 import { spawn } from 'node:child_process';
 
-export interface Ended {
+export interface ProcessUsage {
   readonly wallMs: number;
   /** The peak resident memory, as reported by the child process itself. */
   readonly peakBytes: number;
@@ -9,7 +9,7 @@ export interface Ended {
 }
 
 /** The measured process preloads this module. At exit, it writes the peak memory and CPU time to the otherwise unused descriptor 3. */
-const reportPeak = `data:text/javascript,${encodeURIComponent(
+const usageReporterModule = `data:text/javascript,${encodeURIComponent(
   "import{writeSync}from'node:fs';process.on('exit',()=>{const u=process.resourceUsage();writeSync(3,u.maxRSS+' '+(u.userCPUTime+u.systemCPUTime))})",
 )}`;
 
@@ -17,8 +17,8 @@ const reportPeak = `data:text/javascript,${encodeURIComponent(
  * Runs Node with these arguments and returns the elapsed milliseconds.
  * @throws Error with the process's stderr if it fails.
  */
-export function timed(args: readonly string[]): Promise<number> {
-  return run(args).then(({ wallMs }) => wallMs);
+export function timeNodeProcess(args: readonly string[]): Promise<number> {
+  return runNodeProcess(args).then(({ wallMs }) => wallMs);
 }
 
 /**
@@ -26,11 +26,11 @@ export function timed(args: readonly string[]): Promise<number> {
  * @param env Variables to add to the environment of this process.
  * @throws Error with the process's stderr if it fails.
  */
-export function withPeak(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
-  return run(['--import', reportPeak, ...args], env);
+export function measureNodeProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<ProcessUsage> {
+  return runNodeProcess(['--import', usageReporterModule, ...args], env);
 }
 
-function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
+function runNodeProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<ProcessUsage> {
   return new Promise((resolve, reject) => {
     const startedMs = performance.now();
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });

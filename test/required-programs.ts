@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Returns the reason to skip a test, or false if all programs are installed. In CI, the test is never skipped and fails instead. */
-export function without(...programs: readonly string[]): string | false {
+export function skipUnlessInstalled(...programs: readonly string[]): string | false {
   const missing = programs.filter((program) => findOnPath(program) === undefined);
   return missing.length === 0 || process.env['CI'] === 'true' ? false : `not installed: ${missing.join(', ')}`;
 }

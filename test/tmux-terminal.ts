@@ -7,7 +7,7 @@ const run = promisify(execFile);
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** A private tmux server with one window, which shows exactly what a user would see. */
-export class Screen {
+export class TmuxTerminal {
   readonly #socket = `proxroll-test-${process.pid}-${Math.random().toString(36).slice(2)}`;
 
   async runs(columns: number, rows: number, command: string): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Lists the public interface: commands, flags, config keys, exit codes, metric names and JSON fields. `node --import tsx test/offered.ts`
+ * Lists the public interface: commands, flags, config keys, exit codes, metric names and JSON fields. `node --import tsx test/public-interface.ts`
  * prints the list, which `test/released/` records per release.
  */
 import { readFileSync } from 'node:fs';
@@ -9,10 +9,10 @@ import { Exit } from '../src/cli/exit-codes.ts';
 import { listConfigKeys } from '../src/config/schema-keys.ts';
 import { presetWorlds } from '../sim/world/presets.ts';
 import { SimulatedProgram } from './cli/simulated-program.ts';
-import { household } from './household.ts';
+import { createAllStagesService } from './all-stages-service.ts';
 
 /** Every list is sorted. */
-export interface Offered {
+export interface PublicInterface {
   /** For example, `plan --node <name>` or `history show <run>`. */
   readonly commands: readonly string[];
   readonly configKeys: readonly string[];
@@ -22,7 +22,7 @@ export interface Offered {
   readonly json: Readonly<Record<string, readonly string[]>>;
 }
 
-export async function offered(): Promise<Offered> {
+export async function collectPublicInterface(): Promise<PublicInterface> {
   const { nodes, ...world } = presetWorlds['five-nodes'] ?? { nodes: {} };
   const service = await SimulatedProgram.make({
     // One node shuts down slowly, because the report has fields for lost time only if time was lost.
@@ -35,20 +35,20 @@ export async function offered(): Promise<Offered> {
     for (const command of commands) {
       const { out, err } = await program.calls([...command.split(' '), '--json']);
       if (out === '') throw new Error(`${command}: ${err}`);
-      json[command] = [...new Set([...(json[command] ?? []), ...fieldsOf(JSON.parse(out))])].sort();
+      json[command] = [...new Set([...(json[command] ?? []), ...listFieldPaths(JSON.parse(out))])].sort();
     }
   };
   await collectJsonFields(service, 'check', 'plan', 'run --dry-run', 'why-not pve2', 'loans');
   await service.runs();
   await collectJsonFields(service, 'status', 'report', 'history', 'history node pve2', 'history verify');
-  const home = await household();
+  const home = await createAllStagesService();
   await collectJsonFields(home, 'check', 'plan', 'guests', 'devices');
   await home.runs();
   await collectJsonFields(home, 'status', 'report', 'history');
   // Another test verifies that this page lists the program's actual metrics.
   const metrics = readFileSync(new URL('../docs/notifications.md', import.meta.url), 'utf8');
   return {
-    commands: commandLines(buildCliCommandTree()).sort(),
+    commands: listCommandLines(buildCliCommandTree()).sort(),
     configKeys: listConfigKeys()
       .map(({ path }) => path.join('.'))
       .sort(),
@@ -58,26 +58,27 @@ export async function offered(): Promise<Offered> {
   };
 }
 
-function commandLines({ path, arguments: words, options, commands }: CliCommandInfo): string[] {
+function listCommandLines({ path, arguments: words, options, commands }: CliCommandInfo): string[] {
   const named = (text: string) => `${path} ${text}`.trim();
   return [
     ...(path === '' ? [] : [path]),
     ...words.map(({ name, required }) => named(required ? `<${name}>` : `[${name}]`)),
     ...options.flatMap(({ names, value }) => names.map((name) => named(value === undefined ? name : `${name} ${value}`))),
-    ...commands.flatMap(commandLines),
+    ...commands.flatMap(listCommandLines),
   ];
 }
 
 /** Matches keys that are names of machines, guests or storages rather than field names. */
-const someName = /^(pve\d|\d+$|.*\/)/;
+const dynamicKeyPattern = /^(pve\d|\d+$|.*\/)/;
 
-function fieldsOf(value: unknown, path = ''): string[] {
-  if (Array.isArray(value)) return value.flatMap((one) => fieldsOf(one, `${path}[]`));
+function listFieldPaths(value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) return value.flatMap((one) => listFieldPaths(one, `${path}[]`));
   if (typeof value !== 'object' || value === null) return [path];
   return Object.entries(value).flatMap(([key, one]) => {
-    const name = someName.test(key) ? '*' : key;
-    return fieldsOf(one, path === '' ? name : `${path}.${name}`);
+    const name = dynamicKeyPattern.test(key) ? '*' : key;
+    return listFieldPaths(one, path === '' ? name : `${path}.${name}`);
   });
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) process.stdout.write(`${JSON.stringify(await offered(), null, 1)}\n`);
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
+  process.stdout.write(`${JSON.stringify(await collectPublicInterface(), null, 1)}\n`);

@@ -4,14 +4,14 @@ import type { GuestFacts } from '../src/model/guests/guest.ts';
 import { knownValue } from '../src/model/query-result.ts';
 import type { ClusterState } from '../src/model/cluster/cluster-state.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
-import { guest, ha, node, packageSet, service, snapshot, storage, volume } from '../test/builders.ts';
+import { guest, ha, node, packageSet, service, clusterState, storage, volume } from '../test/builders.ts';
 
-export interface SiteSize {
+export interface ClusterSize {
   readonly nodes: number;
   readonly guests: number;
 }
 
-export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): ClusterState {
+export function buildLargeClusterState({ nodes: nodeCount, guests: guestCount }: ClusterSize): ClusterState {
   const draw = new SeededRandom(1).stream('guests');
   const names = Array.from({ length: nodeCount }, (_, index) => `pve${index + 1}`);
   const guests = Array.from({ length: guestCount }, (_, index): GuestFacts => {
@@ -40,7 +40,7 @@ export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): C
   const services = guests
     .filter((each) => each.ha !== undefined)
     .map((each) => service(`${each.kind === 'qemu' ? 'vm' : 'ct'}:${each.vmid}`, each.node));
-  return snapshot({
+  return clusterState({
     nodes,
     guests,
     storages: names.flatMap((name) => ['local', 'local-lvm', 'nfs'].map((id) => storage(name, id))),

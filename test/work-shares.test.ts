@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { inShares, isOfShare, readShare } from './in-shares.ts';
+import { runInParallelProcesses, isInWorkShare, parseWorkShare } from './work-shares.ts';
 
 test('assigns each work item to exactly one share', () => {
   for (let piece = 0; piece < 7; piece++)
-    assert.equal([1, 2, 3].filter((mine) => isOfShare(piece, { mine, of: 3 })).length, 1, `piece ${piece}`);
+    assert.equal([1, 2, 3].filter((mine) => isInWorkShare(piece, { mine, of: 3 })).length, 1, `piece ${piece}`);
 });
 
 test('accepts only I/N with I between 1 and N', () => {
-  assert.deepEqual(readShare('2/3'), { mine: 2, of: 3 });
-  assert.deepEqual(readShare(undefined), { mine: 1, of: 1 });
-  for (const text of ['0/2', '3/2', '1', '1/2/3', '1/x', '-1/2', '']) assert.equal(readShare(text), undefined, text);
+  assert.deepEqual(parseWorkShare('2/3'), { mine: 2, of: 3 });
+  assert.deepEqual(parseWorkShare(undefined), { mine: 1, of: 1 });
+  for (const text of ['0/2', '3/2', '1', '1/2/3', '1/x', '-1/2', '']) assert.equal(parseWorkShare(text), undefined, text);
 });
 
 /** Writes a one-line tool to a temporary file and passes its URL to `use`. */
@@ -32,7 +32,7 @@ async function withTool(code: string, use: (url: string) => Promise<void>): Prom
 test('passes the arguments to each child and receives all messages, even from a child that exits with 1', () =>
   withTool('process.send(process.argv.slice(2)); process.send("last"); process.exitCode = 1;', async (url) => {
     const parts: unknown[] = [];
-    await inShares(url, ['--turns'], 2, (part) => void parts.push(part));
+    await runInParallelProcesses(url, ['--turns'], 2, (part) => void parts.push(part));
     assert.deepEqual(
       parts.map((part) => JSON.stringify(part)).sort(),
       ['"last"', '"last"', '["--turns","--share","1/2"]', '["--turns","--share","2/2"]'].sort(),
@@ -42,7 +42,7 @@ test('passes the arguments to each child and receives all messages, even from a 
 test('reports a child that crashes', () =>
   withTool('if (process.argv.includes("2/2")) process.exit(3);', async (url) => {
     await assert.rejects(
-      inShares(url, [], 2, () => undefined),
+      runInParallelProcesses(url, [], 2, () => undefined),
       /^Error: share 2 of 2 ended with exit code 3$/,
     );
   }));

@@ -8,7 +8,7 @@ import { pveStepHandlers } from '../src/stages/pve/steps/index.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
-export interface Caught {
+export interface PlantedBugResult {
   /** The message of the invariant that should catch the bug, or undefined if it missed the bug. */
   readonly by: string | undefined;
   /** One line for each violated invariant. */
@@ -17,9 +17,12 @@ export interface Caught {
 }
 
 /** @param withoutBug Runs the same scenario without the bug, in which case no invariant may be violated. */
-export function plant({ invariant, scenario, handlers, ports, hours = 12 }: PlantedBug, withoutBug = false): Promise<Caught> {
+export function runWithPlantedBug(
+  { invariant, scenario, handlers, ports, hours = 12 }: PlantedBug,
+  withoutBug = false,
+): Promise<PlantedBugResult> {
   const main: AgentMain = (given, life) => runProxrollAgent(withoutBug ? given : (ports?.(given, life) ?? given), life);
-  return withHandlers(withoutBug ? undefined : handlers, async () => {
+  return withReplacedStepHandlers(withoutBug ? undefined : handlers, async () => {
     const text = `intent: No invariant must be broken\n${scenario.trimEnd()}\nexpect: { run: finished }\n`;
     const { problems, log } = await runScenario(parseScenario(text, 'planted'), main, { limitMs: hours * 3_600_000 });
     const said = problems.filter((problem) => problem.startsWith('invariant '));
@@ -28,7 +31,7 @@ export function plant({ invariant, scenario, handlers, ports, hours = 12 }: Plan
 }
 
 /** Replaces the global step handlers while `act` runs, so calls must not overlap. */
-export async function withHandlers<T>(
+export async function withReplacedStepHandlers<T>(
   planted: ((real: NodeStepHandlers) => Partial<NodeStepHandlers>) | undefined,
   act: () => Promise<T>,
 ): Promise<T> {
@@ -42,6 +45,6 @@ export async function withHandlers<T>(
 }
 
 /** Returns the numbers of the invariants that have no planted bug to show that they can fail. */
-export function unproved(bugs: readonly PlantedBug[]): readonly number[] {
+export function findInvariantsWithoutPlantedBug(bugs: readonly PlantedBug[]): readonly number[] {
   return invariants.map(({ number }) => number).filter((number) => !bugs.some(({ invariant }) => invariant === number));
 }

@@ -4,19 +4,19 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
 /** A share of the work consists of every `of`th item, starting with item number `mine` (counted from 1). */
-export interface Share {
+export interface WorkShare {
   readonly mine: number;
   readonly of: number;
 }
 
 /** Parses `I/N`, and returns undefined if the text is invalid. The default is all of the work. */
-export function readShare(text = '1/1'): Share | undefined {
+export function parseWorkShare(text = '1/1'): WorkShare | undefined {
   const [, mine = 0, of = 0] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
   return mine >= 1 && mine <= of ? { mine, of } : undefined;
 }
 
 /** @param index The zero-based index of a work item. */
-export function isOfShare(index: number, { mine, of }: Share): boolean {
+export function isInWorkShare(index: number, { mine, of }: WorkShare): boolean {
   return index % of === mine - 1;
 }
 
@@ -27,7 +27,12 @@ export function isOfShare(index: number, { mine, of }: Share): boolean {
  * @param onPart Receives every message that a child sends with `process.send`.
  * @throws Error if a child is killed by a signal or exits with a code other than 0 or 1.
  */
-export async function inShares<Part>(url: string, args: readonly string[], of: number, onPart: (part: Part) => void): Promise<void> {
+export async function runInParallelProcesses<Part>(
+  url: string,
+  args: readonly string[],
+  of: number,
+  onPart: (part: Part) => void,
+): Promise<void> {
   const numbers = Array.from({ length: of }, (_, index) => index + 1);
   await Promise.all(
     numbers.map(async (mine) => {

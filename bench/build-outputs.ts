@@ -8,19 +8,19 @@ const root = fileURLToPath(new URL('..', import.meta.url));
  * Returns the Node arguments that start the built program. For size `tiny`, they start an empty Node process instead.
  * @throws Error if the program has not been built.
  */
-export function builtProgram(size: 'whole' | 'tiny'): readonly string[] {
-  return size === 'tiny' ? ['-e', '0'] : [bundle()];
+export function getBuiltProgramArgs(size: 'whole' | 'tiny'): readonly string[] {
+  return size === 'tiny' ? ['-e', '0'] : [getBundlePath()];
 }
 
-function bundle(): string {
+function getBundlePath(): string {
   const path = `${root}dist/proxroll.mjs`;
   if (!existsSync(path)) throw new Error('dist/proxroll.mjs is missing; run `npm run build` first');
   return path;
 }
 
 /** Returns the settings that reduce the service's memory use: the V8 flags in the bundle and the environment in the systemd unit. */
-export function serviceThrift(): { readonly flags: readonly string[]; readonly env: Readonly<Record<string, string>> } {
-  const flags = /'--service'\)\s*\? \[([^\]]+)\]/.exec(readFileSync(bundle(), 'utf8'))?.[1]?.match(/--[^']+/g);
+export function readServiceMemorySettings(): { readonly flags: readonly string[]; readonly env: Readonly<Record<string, string>> } {
+  const flags = /'--service'\)\s*\? \[([^\]]+)\]/.exec(readFileSync(getBundlePath(), 'utf8'))?.[1]?.match(/--[^']+/g);
   const assignments = /^Environment=(.*MALLOC.*)$/m
     .exec(readFileSync(`${root}systemd/proxroll.service`, 'utf8'))?.[1]
     ?.match(/"[^"]+"|\S+/g);
@@ -33,12 +33,12 @@ export function serviceThrift(): { readonly flags: readonly string[]; readonly e
 }
 
 /** Returns the size of the bundle, or undefined before the first build. */
-export function bundleBytes(): number | undefined {
+export function getBundleSizeBytes(): number | undefined {
   return statSync(`${root}dist/program.mjs`, { throwIfNoEntry: false })?.size;
 }
 
 /** Returns the newest Debian package in the working tree, or undefined before the first `./build.sh`. */
-export function newestPackage(): { readonly name: string; readonly bytes: number } | undefined {
+export function findNewestDebianPackage(): { readonly name: string; readonly bytes: number } | undefined {
   const packages = readdirSync(root).filter((name) => /^proxroll_.*\.deb$/.test(name));
   const found = packages.map((name) => ({ name, stat: statSync(root + name) })).sort((a, b) => b.stat.mtimeMs - a.stat.mtimeMs)[0];
   return found === undefined ? undefined : { name: found.name, bytes: found.stat.size };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 
 /** Returns the output of `proxroll config show --json` for this configuration, and asserts that there are no warnings. */
-export async function showConfig(config: string): Promise<unknown> {
+export async function runConfigShow(config: string): Promise<unknown> {
   const secret = 'https://chat.example.org';
   const service = await SimulatedProgram.make({
     world: { nodes: { pve1: {} } },
