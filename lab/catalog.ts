@@ -7,14 +7,14 @@ type Variant = readonly [suite: Suite, ...options: readonly string[]];
 interface Proof {
   readonly usage: string;
   readonly summary: string;
-  /** What a release runs. The type does not allow none. */
+  /** The variants that a release runs. The type requires at least one. */
   readonly variants: readonly [Variant, ...Variant[]];
 }
 
 const bothSuites: Proof['variants'] = [['trixie'], ['bookworm']];
 const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(({ name }): Variant => ['trixie', '--only', name]);
 
-/** The longest come first, so that the last ones to finish are short. */
+/** The longest proofs come first, so that the last ones to finish are short. */
 export const proofCatalog = {
   machines: {
     usage: 'DEB',

@@ -1,4 +1,4 @@
-/** One way to run a program of this machine: argv only, its output in the error when it fails. */
+/** This file runs programs on the lab's machine. It takes argument arrays and never uses a shell. */
 import { execa } from 'execa';
 
 export interface RunOptions {
@@ -9,13 +9,13 @@ export interface RunOptions {
 }
 
 export interface CommandOutcome {
-  /** 124 when the time was up. */
+  /** The exit code is 124 if the program timed out. */
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs a program to its end, whatever its exit code. */
+/** Runs a program and returns its result, even if it fails. */
 export async function tryCommand(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<CommandOutcome> {
   const [program, ...rest] = argv;
   const result = await execa(program, rest, {
@@ -30,10 +30,14 @@ export async function tryCommand(argv: readonly [string, ...string[]], options: 
   return { exitCode: result.timedOut ? 124 : (result.exitCode ?? 127), stdout: result.stdout, stderr };
 }
 
-/** Runs a program that must succeed. @returns its stdout @throws Error with the end of what it printed */
+/**
+ * Runs a program and returns its stdout.
+ *
+ * @throws Error with the last lines of output if the program fails.
+ */
 export async function run(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<string> {
   const outcome = await tryCommand(argv, options);
   if (outcome.exitCode === 0) return outcome.stdout;
-  const said = `${outcome.stdout}\n${outcome.stderr}`.trim().split('\n').slice(-15).join('\n');
-  throw new Error(`${argv.join(' ')} failed with exit code ${outcome.exitCode}:\n${said}`);
+  const output = `${outcome.stdout}\n${outcome.stderr}`.trim().split('\n').slice(-15).join('\n');
+  throw new Error(`${argv.join(' ')} failed with exit code ${outcome.exitCode}:\n${output}`);
 }

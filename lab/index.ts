@@ -77,7 +77,7 @@ function isValidSelection({ command, only }: LabRequest): boolean {
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
 
-/** Prepares what needs the network, then runs the command inside and removes all it left, however it ended. */
+/** Downloads everything that needs the network, runs the command inside the namespaces, and always cleans up afterwards. */
 async function runOutsideNamespaces(request: LabRequest): Promise<number> {
   if (!['selfcheck', 'up', 'loaders', 'quick-boot'].includes(request.command)) await access(request.deb);
   const runs =
@@ -98,7 +98,7 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
   return runProofs(runs, request, stop.signal);
 }
 
-/** What this proof needs besides hosts. */
+/** Downloads what this proof needs in addition to the base file system. */
 async function downloadProofDependencies({ command, suite, previous }: LabRequest, tools: LabTools): Promise<void> {
   switch (command) {
     case 'machines':
@@ -128,7 +128,10 @@ async function downloadProofDependencies({ command, suite, previous }: LabReques
   }
 }
 
-/** Ends with a line for every proof and what it took: build.sh shows those that failed last, where the reasons have long scrolled away. */
+/**
+ * Runs the proofs and then prints one line for each. build.sh repeats the failed lines at the end, after the details have
+ * scrolled away.
+ */
 async function runProofs(wanted: readonly ProofRun[], request: LabRequest, stop: AbortSignal): Promise<number> {
   const ends: string[] = [];
   let failed = 0;
@@ -145,7 +148,7 @@ async function runProofs(wanted: readonly ProofRun[], request: LabRequest, stop:
       ends.push(exitCode === 0 ? `  ok      ${proof}` : `  FAILED  ${proof}, exit code ${exitCode}`);
     }
   };
-  // The few proofs of a change mostly wait. A release has emulated machines too, and proofs that depend on timing.
+  // The few proofs of a change mostly wait, so they all run at once. A release also has emulators and proofs that depend on timing.
   await Promise.all(Array.from({ length: request.command === 'prove' ? wanted.length : request.atOnce }, work));
   if (stop.aborted) return 130;
   console.log(`\n${ends.join('\n')}`);
@@ -159,18 +162,18 @@ async function runInNewLab(
 ): Promise<{ readonly exitCode: number; readonly workedMs: number }> {
   const labRun = await createLabRun();
   const path = join(labRun.folder, 'output');
-  const screen = output === 'shown as it goes' ? undefined : await open(path, 'w+');
+  const outputFile = output === 'shown as it goes' ? undefined : await open(path, 'w+');
   try {
-    const exitCode = await runInLabNamespaces(labRun, args, stop, screen?.fd);
-    if (screen !== undefined) process.stdout.write(await readFile(path, 'utf8'));
+    const exitCode = await runInLabNamespaces(labRun, args, stop, outputFile?.fd);
+    if (outputFile !== undefined) process.stdout.write(await readFile(path, 'utf8'));
     return { exitCode, workedMs: await readCpuTimeMs(labRun) };
   } finally {
-    await screen?.close();
+    await outputFile?.close();
     await removeLabRun(labRun);
   }
 }
 
-/** Loaded only here: `clean` and `shell` must work whatever state the rest is in. */
+/** Imports the proofs only now, so that `clean` and `shell` work even if a proof is broken. */
 async function runInsideNamespaces(request: LabRequest, labRun: LabRun): Promise<number> {
   const { runLabCommand } = await import('./cli/commands.ts');
   return (await runLabCommand(request, labRun)) ?? printUsageError();
@@ -189,7 +192,7 @@ function printUsageError(): number {
   return 2;
 }
 
-// Hosts' files are made here: what others may read on a node must not depend on who builds it.
+// This process creates the hosts' files, and their permissions must not depend on the caller's umask.
 process.umask(0o022);
 try {
   process.exit(await main());

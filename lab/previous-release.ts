@@ -1,4 +1,4 @@
-/** The package of the previous release, built from its commit by its own `build.sh`. */
+/** This file builds the package of the previous release from its commit, using that commit's `build.sh`. */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * Base root file systems, one per suite: plain Debian with what a Proxmox VE node has of it. A folder in the cache that
- * nobody writes to afterwards; hosts stand on it through overlays.
+ * This file builds one base root file system per Debian release, with the Debian packages that a Proxmox VE node has. It is
+ * cached and never modified, because hosts mount it through overlays.
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -32,11 +32,13 @@ export const basePackages = [
 const excludedPaths = ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*'];
 
 /**
- * The folder with the base system, built with apt's own mirror when it is not in the cache (25-60 s).
- * @param also further packages of Debian
+ * Returns the folder of the base system. If it is not cached, it is built from this machine's apt mirror, which takes 25 to 60
+ * s.
+ *
+ * @param extraPackages Additional Debian packages to install.
  */
-export async function prepareBaseFileSystem(suite: Suite, tools: LabTools, also: readonly string[] = []): Promise<string> {
-  const packages = [...basePackages, ...also];
+export async function prepareBaseFileSystem(suite: Suite, tools: LabTools, extraPackages: readonly string[] = []): Promise<string> {
+  const packages = [...basePackages, ...extraPackages];
   const folder = join(cacheFolder, `base-${suite}-${hashOf([suite, ...packages, ...excludedPaths])}`);
   if (await exists(folder)) return folder;
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
@@ -45,14 +47,18 @@ export async function prepareBaseFileSystem(suite: Suite, tools: LabTools, also:
   return folder;
 }
 
-/** Plain Debian with these packages, without its manuals. @param hooks further options of mmdebstrap */
+/**
+ * Installs a minimal Debian system with these packages and without documentation.
+ *
+ * @param hooks Additional options for mmdebstrap.
+ */
 export async function bootstrap(suite: Suite, folder: string, packages: readonly string[], tools: LabTools, hooks: readonly string[] = []) {
   const options = ['--mode=root', '--variant=minbase', `--include=${packages.join(',')}`, '--aptopt=Acquire::Check-Valid-Until "false"'];
   const excluded = excludedPaths.map((path) => `--dpkgopt=path-exclude=${path}`);
   await run(['mmdebstrap', ...options, ...excluded, ...hooks, suite, folder, await findDebianMirror()], { env: { PATH: tools.path } });
 }
 
-/** Where this machine's apt gets Debian itself from: the one source of packages the lab uses. */
+/** Returns the Debian mirror that this machine's apt uses. The lab downloads from no other source. */
 export async function findDebianMirror(): Promise<string> {
   const codename = /^VERSION_CODENAME=(\w+)$/m.exec(await readFile('/etc/os-release', 'utf8'))?.[1];
   const targets = await run(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)', 'Created-By: Packages']);

@@ -1,4 +1,4 @@
-/** The two Debian releases Proxmox VE stands on. */
+/** The two Debian releases that the supported Proxmox VE versions are based on. */
 export const debianSuites = ['bookworm', 'trixie'] as const;
 
 export type Suite = (typeof debianSuites)[number];

@@ -1,18 +1,18 @@
 /**
- * The programs that build and boot hosts, taken out of their Debian packages into a cache folder. Installing
- * systemd-container would upgrade the machine's own systemd; extracting it touches nothing.
+ * This file extracts the programs that build and boot hosts from their Debian packages into a cache folder. They are not
+ * installed, because installing systemd-container would upgrade the machine's own systemd.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { access, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { run } from './command.ts';
 
-/** Where file systems and tools are kept between runs, each in a folder named by a hash of what made it. */
+/** File systems and tools are cached here between runs, each in a folder that is named after a hash of its inputs. */
 export const cacheFolder = process.env['PROXROLL_LAB_CACHE'] ?? '/var/cache/proxroll-lab';
 
 const packages = ['mmdebstrap', 'systemd-container', 'libsystemd-shared', 'apt-utils'];
 
-/** What must be on the machine already, with the package that brings it. */
+/** The programs that must already be installed, each with the package that provides it. */
 const requiredPrograms: readonly (readonly [program: string, debianPackage: string])[] = [
   ['apt-get', 'apt'],
   ['dpkg-deb', 'dpkg'],
@@ -26,18 +26,22 @@ const requiredPrograms: readonly (readonly [program: string, debianPackage: stri
 ];
 
 export interface LabTools {
-  /** PATH with the extracted programs first. */
+  /** A PATH value that lists the extracted programs first. */
   readonly path: string;
-  /** LD_LIBRARY_PATH for systemd-nspawn, and for nothing else. */
+  /** The LD_LIBRARY_PATH value for systemd-nspawn. No other program may use it. */
   readonly nspawnLibraries: string;
 }
 
-/** Thrown when the machine cannot carry a lab; the message says what to install. */
+/** This error means that the lab cannot run on this machine. Its message says what is missing. */
 export class LabUnavailableError extends Error {
   override readonly name = 'LabUnavailableError';
 }
 
-/** Extracts the tools, or finds them in the cache. Needs the network the first time. @throws LabUnavailableError */
+/**
+ * Returns the cached tools. The first call needs network access.
+ *
+ * @throws LabUnavailableError if the machine lacks a requirement.
+ */
 export async function prepareTools(): Promise<LabTools> {
   await assertMachineCanRunLab();
   const release = await readFile('/etc/os-release', 'utf8');
@@ -71,7 +75,10 @@ async function extractTools(folder: string): Promise<void> {
   await keep(fresh, folder);
 }
 
-/** With the machine's own package lists; when these are empty or outdated, with lists of the lab's own, so that the machine's stay as they are. */
+/**
+ * Tries the machine's package lists first. If they are empty or outdated, it fetches separate lists, so that the machine's stay
+ * unchanged.
+ */
 async function downloadToolPackages(archives: string, lists: string): Promise<void> {
   const asRoot = ['-o', 'APT::Sandbox::User=root'];
   try {
@@ -84,7 +91,7 @@ async function downloadToolPackages(archives: string, lists: string): Promise<vo
   }
 }
 
-/** Moves a finished folder into the cache. When another run was faster, its folder stays and ours goes. */
+/** Moves a finished folder into the cache. If another run was faster, that run's folder is kept and this one is deleted. */
 export async function keep(fresh: string, folder: string): Promise<void> {
   try {
     await rename(fresh, folder);

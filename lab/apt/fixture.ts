@@ -1,4 +1,4 @@
-/** A lone booted node whose apt gets into situations one after the other, and the words in which each of them is tried and told. */
+/** This file boots a single node for the apt situations, and has the functions that start a run on it and verify the outcome. */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LabCluster } from '../cluster/lab-cluster.ts';
@@ -22,141 +22,154 @@ export interface AptFixture {
   readonly cluster: LabCluster;
   readonly node: LabNode;
   readonly suite: Suite;
-  /** The package of proxroll. */
+  /** The path of the proxroll package. */
   readonly deb: string;
-  /** What was seen so far, one row a judgement. */
+  /** The outcomes observed so far, one row for each call of `verifyAptOutcome`. */
   readonly rows: AptOutcomeRow[];
 }
 
-/** One node without guests: nothing is drained, and what is left due is the reboot, so each situation takes seconds. */
+/** Boots one node without guests. Nothing is drained and reboots are turned off, so each situation takes only seconds. */
 export async function createAptFixture(labRun: LabRun, deb: string, suite: Suite): Promise<AptFixture> {
   const cluster = await LabCluster.make({ suite, nodes: 1, firmwareMs: 2_000 }, labRun);
   await cluster.start();
   await attachSimulatedCluster(cluster, {});
   await installProxroll(cluster, { deb });
-  const stage: AptFixture = { cluster, node: cluster.node('pve1'), suite, deb, rows: [] };
-  await writeAptFixtureConfig(stage, []);
-  return stage;
+  const fixture: AptFixture = { cluster, node: cluster.node('pve1'), suite, deb, rows: [] };
+  await writeAptFixtureConfig(fixture, []);
+  return fixture;
 }
 
 export async function writeAptFixtureConfig({ node }: AptFixture, lines: readonly string[]): Promise<void> {
   await writeFile(join(node.host.root, 'etc/proxroll/config.yaml'), ['reboot: never', ...lines, ''].join('\n'));
 }
 
-/** Runs a line on the node. @returns its stdout @throws Error when it fails */
+/**
+ * Runs a shell command on the node and returns its stdout.
+ *
+ * @throws Error if the command fails.
+ */
 export function runOnAptNode({ cluster, node }: AptFixture, script: string): Promise<string> {
   return cluster.ssh.run(node.address, script, 120_000);
 }
 
-/** A package of the lab in a new version, with differences; the node sees it once its lists are fresh. */
+/** Publishes a new version of a package and returns that version. The node sees it after the next `apt-get update`. */
 export async function publishPackageVersion(
   { cluster, suite }: AptFixture,
   name: string,
   round: number,
-  differs: Partial<DebianPackage> = {},
+  overrides: Partial<DebianPackage> = {},
 ): Promise<string> {
   const known = listProxmoxPackages(suite, 'v2').find((each) => each.name === name) ?? { name, version: '1.0' };
   const version = `${known.version}+round${round}`;
-  await cluster.repository.add([{ ...known, version, ...differs }]);
+  await cluster.repository.add([{ ...known, version, ...overrides }]);
   return version;
 }
 
 export interface AptRunResult {
-  /** What dpkg had installed before. */
+  /** The package versions that were installed before the run. */
   readonly before: ReadonlyMap<string, string>;
   readonly status: ReportedStatus;
-  /** All that proxroll said in the log of this run of the service. */
+  /** Everything that proxroll logged during this start of the service. */
   readonly log: string;
-  /** The run's own folder, when there was a run. */
+  /** The run's folder, or `undefined` if no run was started. */
   readonly folder: string | undefined;
 }
 
-/** Where a trial began: what dpkg had, and the end of the journal. */
+/** The installed package versions and the position in the system journal before a run starts. */
 export interface AptBaseline {
   readonly before: ReadonlyMap<string, string>;
   readonly cursor: string;
 }
 
-export async function captureAptBaseline(stage: AptFixture): Promise<AptBaseline> {
-  const cursor = (await runOnAptNode(stage, 'journalctl -n 1 --show-cursor --quiet --no-pager | sed -n "s/^-- cursor: //p"')).trim();
-  return { before: await readInstalledVersions(stage), cursor };
+export async function captureAptBaseline(fixture: AptFixture): Promise<AptBaseline> {
+  const cursor = (await runOnAptNode(fixture, 'journalctl -n 1 --show-cursor --quiet --no-pager | sed -n "s/^-- cursor: //p"')).trim();
+  return { before: await readInstalledVersions(fixture), cursor };
 }
 
-/** `systemctl start proxroll`, to the end or the next pause. @param beginning where it began, when something was started before */
+/**
+ * Starts the service and waits until the run finishes or pauses.
+ *
+ * @param baseline Pass this if the service has already been started.
+ */
 export async function runServiceOnAptNode(
-  stage: AptFixture,
+  fixture: AptFixture,
   start = 'systemctl start proxroll.service',
-  beginning?: AptBaseline,
+  baseline?: AptBaseline,
 ): Promise<AptRunResult> {
-  const { cluster, node } = stage;
-  const { before, cursor } = beginning ?? (await captureAptBaseline(stage));
+  const { cluster, node } = fixture;
+  const { before, cursor } = baseline ?? (await captureAptBaseline(fixture));
   await runAsOperator(cluster, start);
   await waitForServiceEnd(cluster);
-  const log = await runOnAptNode(stage, `journalctl --after-cursor='${cursor}' -u proxroll --no-pager --output=cat`);
+  const log = await runOnAptNode(fixture, `journalctl --after-cursor='${cursor}' -u proxroll --no-pager --output=cat`);
   const run = (await readRunJournals(node)).at(-1)?.run;
   const folder = run === undefined ? undefined : join(node.host.root, 'var/lib/proxroll/runs', run);
   return { before, status: await readProxrollStatus(cluster), log, folder };
 }
 
-/** A file of the run's folder, `-` when it is not there. */
+/** Reads a file from the run's folder. Returns `-` if the file does not exist. */
 export async function readRunLogFile({ folder }: AptRunResult, name: string): Promise<string> {
   if (folder === undefined || !(await readdir(folder)).includes(name)) return '-';
   return readFile(join(folder, name), 'utf8');
 }
 
-/** What a situation must come to. */
+/** The outcome that an apt situation must have. */
 export interface ExpectedAptOutcome {
-  /** `blocked`: no run was begun. */
+  /** The expected phase of the run. `blocked` means that no run was started. */
   readonly phase: string;
-  /** Code of the pause. */
+  /** The expected pause code. */
   readonly code?: string;
-  /** What proxroll must say, in the log or in `said`. */
+  /** A pattern that must match a line of the log, or of `said` if that is set. */
   readonly says: RegExp;
-  /** Where it says it, when that is not the log. */
+  /** The output to search instead of the log. */
   readonly said?: string;
-  /** Installed versions; `-` for a package that is not there. */
+  /** The expected versions by package name. `-` means that the package is not installed. */
   readonly versions: Readonly<Record<string, string>>;
 }
 
-/** Finding, decision and end state of one situation, an obligation each, and a row for the table. */
+/** Verifies proxroll's message, its decision and the final package state, and adds a row to the table of outcomes. */
 export async function verifyAptOutcome(
-  stage: AptFixture,
+  fixture: AptFixture,
   situation: string,
-  tried: AptRunResult,
+  result: AptRunResult,
   wanted: ExpectedAptOutcome,
 ): Promise<readonly Verdict[]> {
-  const { phase, paused } = tried.status;
-  const blocked = /^nothing was started/m.test(tried.log);
+  const { phase, paused } = result.status;
+  const blocked = /^nothing was started/m.test(result.log);
   const decided = blocked ? 'blocked' : `${phase}${paused === undefined ? '' : ` ${paused.code}`}`;
   const asked = `${wanted.phase}${wanted.code === undefined ? '' : ` ${wanted.code}`}`;
-  const finding = findNormalizedLine(wanted.said ?? tried.log, wanted.says);
-  const now = await readInstalledVersions(stage);
-  const audit = (await runOnAptNode(stage, 'dpkg --audit')).trim();
+  const finding = findNormalizedLine(wanted.said ?? result.log, wanted.says);
+  const now = await readInstalledVersions(fixture);
+  const audit = (await runOnAptNode(fixture, 'dpkg --audit')).trim();
   const wrong = Object.entries(wanted.versions).flatMap(([name, version]) =>
     (now.get(name) ?? '-') === version ? [] : [`${name} is ${now.get(name) ?? '-'}, not ${version}`],
   );
-  stage.rows.push({ situation, finding: finding ?? 'nothing', decision: decided, end: describePackageChanges(tried.before, now, audit) });
-  const halfDone = wanted.code === 'upgrade.failed';
+  fixture.rows.push({
+    situation,
+    finding: finding ?? 'nothing',
+    decision: decided,
+    end: describePackageChanges(result.before, now, audit),
+  });
+  const expectsBrokenPackages = wanted.code === 'upgrade.failed';
   const versions = Object.entries(wanted.versions).map((pair) => pair.join(' '));
   return [
     createVerdict(
       `${situation}: it is ${asked}`,
-      decided === asked ? [] : [`${decided}: ${paused?.what ?? ''}; ${paused?.seen ?? ''}; ${tried.log.slice(-600)}`],
+      decided === asked ? [] : [`${decided}: ${paused?.what ?? ''}; ${paused?.seen ?? ''}; ${result.log.slice(-600)}`],
     ),
     createVerdict(
       `${situation}: proxroll says ${wanted.says.source}`,
-      finding === undefined ? [(wanted.said ?? tried.log).slice(-1500)] : [],
+      finding === undefined ? [(wanted.said ?? result.log).slice(-1500)] : [],
     ),
     createVerdict(`${situation}: the end is ${versions.join(', ') || 'as the beginning'}`, wrong),
-    halfDone
+    expectsBrokenPackages
       ? createVerdict(`${situation}: dpkg --audit names what is half done`, audit === '' ? ['it says nothing'] : [])
       : createVerdict(`${situation}: dpkg is whole`, audit === '' ? [] : [audit]),
   ];
 }
 
-/** Versions by package, of those that are installed or half installed. */
-async function readInstalledVersions(stage: AptFixture): Promise<ReadonlyMap<string, string>> {
-  const lines = (await runOnAptNode(stage, "dpkg-query -W -f='${db:Status-Abbrev}\t${Package}\t${Version}\n'")).split('\n');
+/** Returns the version of every package that is fully or partly installed. */
+async function readInstalledVersions(fixture: AptFixture): Promise<ReadonlyMap<string, string>> {
+  const lines = (await runOnAptNode(fixture, "dpkg-query -W -f='${db:Status-Abbrev}\t${Package}\t${Version}\n'")).split('\n');
   return new Map(
     lines.flatMap((line): [string, string][] => {
       const [status, name, version] = line.split('\t');
@@ -165,7 +178,7 @@ async function readInstalledVersions(stage: AptFixture): Promise<ReadonlyMap<str
   );
 }
 
-/** The line in which it stands, without what differs from run to run. */
+/** Returns the first matching line, without the parts that differ from run to run. */
 function findNormalizedLine(text: string, says: RegExp): string | undefined {
   const line = text.split('\n').find((each) => says.test(each));
   return line

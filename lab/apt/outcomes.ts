@@ -1,15 +1,15 @@
-/** What became of each situation of packages. */
+/** This file defines the recorded outcome of each apt situation. */
 import { z } from 'zod';
 import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   /** What was done to the node. */
   situation: z.string(),
-  /** What proxroll said, without what differs from run to run. */
+  /** The line that proxroll printed, without the parts that differ from run to run. */
   finding: z.string(),
   /** `finished`, `blocked`, or `paused` with the code of the pause. */
   decision: z.string(),
-  /** What dpkg had when it was over, against before. */
+  /** A summary of how the installed packages changed. */
   end: z.string(),
 });
 

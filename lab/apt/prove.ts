@@ -1,4 +1,7 @@
-/** The proof `apt`: every situation of `situations.ts` made real with the lab's repository, judged by finding, decision and end state. */
+/**
+ * The `apt` proof creates each situation of `situations.ts` with real packages, and verifies proxroll's message, its decision
+ * and the final state.
+ */
 import { printHeading, printSection, formatSeconds, formatTable, formatVerdicts } from '../verification/report.ts';
 import { runAsOperator } from '../operator/terminal.ts';
 import { createVerdict } from '../verification/verdict.ts';
@@ -12,9 +15,10 @@ import type { Verdict } from '../verification/verdict.ts';
 export const aptSituationNames: readonly string[] = aptSituations.map(({ name }) => name);
 
 /**
- * @param only names of situations; empty means all
- * @param record whether what is seen takes the place of what was recorded, instead of being held against it
- * @returns every obligation with whether it held
+ * Runs the apt situations on one node.
+ *
+ * @param only The names of the situations to run. An empty list runs all of them.
+ * @param record Whether to overwrite `outcomes.json` instead of comparing with it.
  */
 export async function proveApt(
   labRun: LabRun,
@@ -24,39 +28,39 @@ export async function proveApt(
   record: boolean,
 ): Promise<readonly Verdict[]> {
   printHeading(`apt, ${suite}`);
-  const stage = await createAptFixture(labRun, deb, suite);
+  const fixture = await createAptFixture(labRun, deb, suite);
   if (only.length > 0 && !only.includes('conffile')) {
-    // Each of the others begins on a node that has the new release.
-    await stage.cluster.repository.publish('v2');
-    await runOnAptNode(stage, 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q -y dist-upgrade');
+    // All other situations expect a node that already has the new release.
+    await fixture.cluster.repository.publish('v2');
+    await runOnAptNode(fixture, 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q -y dist-upgrade');
   }
   const verdicts: Verdict[] = [];
   for (const { name, title, prove } of aptSituations.filter((each) => only.length === 0 || only.includes(each.name))) {
     printHeading(`${suite}: ${title}`);
     const beganMs = Date.now();
     try {
-      verdicts.push(...(await prove(stage)));
+      verdicts.push(...(await prove(fixture)));
     } catch (error) {
       verdicts.push(createVerdict(`${name}: it could be carried out`, [error instanceof Error ? error.message : String(error)]));
     }
-    // What one situation could not bring to its end must not meet the next one.
-    await runAsOperator(stage.cluster, 'proxroll cancel </dev/null; dpkg --configure -a');
+    // A situation that failed halfway must not affect the next one.
+    await runAsOperator(fixture.cluster, 'proxroll cancel </dev/null; dpkg --configure -a');
     console.log(`  ${name} took ${formatSeconds(Date.now() - beganMs)}`);
   }
-  if (record) await aptOutcomes.record(suite, mergeOutcomeRows((await aptOutcomes.read())[suite], stage.rows));
-  else verdicts.push(...(await aptOutcomes.compare(suite, stage.rows)));
+  if (record) await aptOutcomes.record(suite, mergeOutcomeRows((await aptOutcomes.read())[suite], fixture.rows));
+  else verdicts.push(...(await aptOutcomes.compare(suite, fixture.rows)));
   printSection(
     `what became of it on ${suite}`,
     formatTable(
       ['situation', 'decision', 'end'],
-      stage.rows.map(({ situation, decision, end }) => [situation, decision, end]),
+      fixture.rows.map(({ situation, decision, end }) => [situation, decision, end]),
     ),
   );
   printSection(`obligations of apt on ${suite}`, formatVerdicts(verdicts));
   return verdicts;
 }
 
-/** What was seen now, and what is on record of the situations that were not tried this time. */
+/** Combines the new rows with the recorded rows of the situations that were not run this time. */
 function mergeOutcomeRows(recorded: readonly AptOutcomeRow[], seen: readonly AptOutcomeRow[]): readonly AptOutcomeRow[] {
   const rowOf = new Map([...recorded, ...seen].map((row) => [row.situation, row]));
   return aptSituations.flatMap(({ judged }) => judged.flatMap((situation) => rowOf.get(situation) ?? []));

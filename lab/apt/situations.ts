@@ -1,4 +1,4 @@
-/** The situations, in the order in which one node goes through them. Each leaves the node whole for the next. */
+/** One node goes through these situations in order. Each of them leaves the node in a clean state for the next. */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { captureAsOperator } from '../operator/terminal.ts';
@@ -24,12 +24,12 @@ import type { Verdict } from '../verification/verdict.ts';
 export interface AptSituation {
   readonly name: string;
   readonly title: string;
-  /** What it is judged at, in order: the rows of the table. */
+  /** The names of the rows that this situation adds to the table of outcomes, in order. */
   readonly judged: readonly string[];
-  readonly prove: (stage: AptFixture) => Promise<readonly Verdict[]>;
+  readonly prove: (fixture: AptFixture) => Promise<readonly Verdict[]>;
 }
 
-/** Ends a slow script when it is there, else it sleeps for as long as its file says. */
+/** If this file exists on the node, slow package scripts sleep for the number of seconds that it contains. */
 const slowFile = '/etc/proxroll-lab-slow';
 const sleepIfSlowScript = `if [ -e ${slowFile} ]; then sleep "$(cat ${slowFile})"; fi`;
 
@@ -94,16 +94,16 @@ export const aptSituations: readonly AptSituation[] = [
   },
 ];
 
-async function verifyChangedConffile(stage: AptFixture): Promise<readonly Verdict[]> {
+async function verifyChangedConffile(fixture: AptFixture): Promise<readonly Verdict[]> {
   const path = '/etc/default/pve-firewall';
-  await runOnAptNode(stage, `echo '# mine' >>${path}`);
-  await stage.cluster.repository.publish('v2');
-  const tried = await runServiceOnAptNode(stage);
-  const versions = Object.fromEntries(listProxmoxPackages(stage.suite, 'v2').map(({ name, version }) => [name, version]));
-  const kept = await runOnAptNode(stage, `cat ${path}; ls ${path}.dpkg-dist`);
-  const log = await readRunLogFile(tried, 'upgrade-pve1.log');
+  await runOnAptNode(fixture, `echo '# mine' >>${path}`);
+  await fixture.cluster.repository.publish('v2');
+  const result = await runServiceOnAptNode(fixture);
+  const versions = Object.fromEntries(listProxmoxPackages(fixture.suite, 'v2').map(({ name, version }) => [name, version]));
+  const kept = await runOnAptNode(fixture, `cat ${path}; ls ${path}.dpkg-dist`);
+  const log = await readRunLogFile(result, 'upgrade-pve1.log');
   return [
-    ...(await verifyAptOutcome(stage, 'a new release, with a configuration file that the administrator has changed', tried, {
+    ...(await verifyAptOutcome(fixture, 'a new release, with a configuration file that the administrator has changed', result, {
       phase: 'finished',
       says: /with local changes and saved .* new version alongside: \/etc\/default\/pve-firewall\.dpkg-dist/,
       versions,
@@ -116,26 +116,26 @@ async function verifyChangedConffile(stage: AptFixture): Promise<readonly Verdic
       'conffile: the log of apt lies with the run, whole',
       /Setting up proxmox-ve/.test(log) && /Setting up pve-manager/.test(log) ? [] : [log.slice(0, 500)],
     ),
-    createVerdict('conffile: the reboot that is due is said and left', /a reboot is due/.test(tried.log) ? [] : [tried.log.slice(-800)]),
+    createVerdict('conffile: the reboot that is due is said and left', /a reboot is due/.test(result.log) ? [] : [result.log.slice(-800)]),
   ];
 }
 
-async function verifyHeldPackage(stage: AptFixture): Promise<readonly Verdict[]> {
-  await runOnAptNode(stage, 'apt-mark hold qemu-server');
-  const before = listProxmoxPackages(stage.suite, 'v2').find(({ name }) => name === 'qemu-server')?.version ?? '';
-  await publishPackageVersion(stage, 'qemu-server', 1);
-  const container = await publishPackageVersion(stage, 'pve-container', 1);
-  const tried = await runServiceOnAptNode(stage);
-  const found = await verifyAptOutcome(stage, 'a package is on hold', tried, {
+async function verifyHeldPackage(fixture: AptFixture): Promise<readonly Verdict[]> {
+  await runOnAptNode(fixture, 'apt-mark hold qemu-server');
+  const before = listProxmoxPackages(fixture.suite, 'v2').find(({ name }) => name === 'qemu-server')?.version ?? '';
+  await publishPackageVersion(fixture, 'qemu-server', 1);
+  const container = await publishPackageVersion(fixture, 'pve-container', 1);
+  const result = await runServiceOnAptNode(fixture);
+  const found = await verifyAptOutcome(fixture, 'a package is on hold', result, {
     phase: 'finished',
     says: /on hold on pve1/,
     versions: { 'pve-container': container, 'qemu-server': before },
   });
-  await runOnAptNode(stage, 'apt-mark unhold qemu-server');
-  const after = await runServiceOnAptNode(stage);
+  await runOnAptNode(fixture, 'apt-mark unhold qemu-server');
+  const after = await runServiceOnAptNode(fixture);
   return [
     ...found,
-    ...(await verifyAptOutcome(stage, 'it is on hold no more', after, {
+    ...(await verifyAptOutcome(fixture, 'it is on hold no more', after, {
       phase: 'finished',
       says: onePackagePatched,
       versions: { 'qemu-server': `${before}+round1` },
@@ -143,50 +143,50 @@ async function verifyHeldPackage(stage: AptFixture): Promise<readonly Verdict[]>
   ];
 }
 
-async function verifyOwnUpgrade(stage: AptFixture): Promise<readonly Verdict[]> {
-  const { deb, version } = await buildNewerProxrollPackage(stage.cluster, stage.deb);
-  await stage.cluster.repository.take(deb);
-  const tried = await runServiceOnAptNode(stage);
-  return verifyAptOutcome(stage, 'a later version of proxroll itself', tried, {
+async function verifyOwnUpgrade(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const { deb, version } = await buildNewerProxrollPackage(fixture.cluster, fixture.deb);
+  await fixture.cluster.repository.take(deb);
+  const result = await runServiceOnAptNode(fixture);
+  return verifyAptOutcome(fixture, 'a later version of proxroll itself', result, {
     phase: 'finished',
     says: onePackagePatched,
     versions: { proxroll: version },
   });
 }
 
-async function verifyPhasedUpdate(stage: AptFixture): Promise<readonly Verdict[]> {
-  const before = listProxmoxPackages(stage.suite, 'v2').find(({ name }) => name === 'pve-firewall')?.version ?? '';
-  await publishPackageVersion(stage, 'pve-firewall', 2, { control: ['Phased-Update-Percentage: 0'] });
-  const container = await publishPackageVersion(stage, 'pve-container', 2);
-  await runOnAptNode(stage, 'apt-get -q update');
-  const { stdout } = await captureAsOperator(stage.cluster, 'proxroll plan');
-  const tried = await runServiceOnAptNode(stage);
-  return verifyAptOutcome(stage, 'a version that the archive hands out by and by', tried, {
+async function verifyPhasedUpdate(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const before = listProxmoxPackages(fixture.suite, 'v2').find(({ name }) => name === 'pve-firewall')?.version ?? '';
+  await publishPackageVersion(fixture, 'pve-firewall', 2, { control: ['Phased-Update-Percentage: 0'] });
+  const container = await publishPackageVersion(fixture, 'pve-container', 2);
+  await runOnAptNode(fixture, 'apt-get -q update');
+  const { stdout } = await captureAsOperator(fixture.cluster, 'proxroll plan');
+  const result = await runServiceOnAptNode(fixture);
+  return verifyAptOutcome(fixture, 'a version that the archive hands out by and by', result, {
     phase: 'finished',
     said: stdout,
-    // The apt of bookworm does not tell the reason.
+    // The apt version in bookworm does not report phasing as the reason.
     says: /(deferred by phasing|kept back): pve-firewall/,
     versions: { 'pve-firewall': before, 'pve-container': container },
   });
 }
 
-async function verifyFailingPostinst(stage: AptFixture): Promise<readonly Verdict[]> {
-  const failing = join(stage.node.host.root, failingPackagesFile);
+async function verifyFailingPostinst(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const failing = join(fixture.node.host.root, failingPackagesFile);
   await writeFile(failing, 'pve-container\n');
-  const version = await publishPackageVersion(stage, 'pve-container', 3);
-  const tried = await runServiceOnAptNode(stage);
-  const found = await verifyAptOutcome(stage, 'the script of a package fails', tried, {
+  const version = await publishPackageVersion(fixture, 'pve-container', 3);
+  const result = await runServiceOnAptNode(fixture);
+  const found = await verifyAptOutcome(fixture, 'the script of a package fails', result, {
     phase: 'paused',
     code: 'upgrade.failed',
     says: /run paused.*apt-get dist-upgrade failed.*the lab makes this script fail/,
     versions: {},
   });
   await rm(failing);
-  if (tried.status.paused !== undefined) await runSuggestedRepair(stage.cluster, tried.status.paused);
-  const after = await runServiceOnAptNode(stage, 'proxroll resume');
+  if (result.status.paused !== undefined) await runSuggestedRepair(fixture.cluster, result.status.paused);
+  const after = await runServiceOnAptNode(fixture, 'proxroll resume');
   return [
     ...found,
-    ...(await verifyAptOutcome(stage, 'resumed after dpkg was mended as the pause says', after, {
+    ...(await verifyAptOutcome(fixture, 'resumed after dpkg was mended as the pause says', after, {
       phase: 'finished',
       says: /had already finished installing updates/,
       versions: { 'pve-container': version },
@@ -194,23 +194,23 @@ async function verifyFailingPostinst(stage: AptFixture): Promise<readonly Verdic
   ];
 }
 
-async function verifyPackageRemoval(stage: AptFixture): Promise<readonly Verdict[]> {
-  await publishPackageVersion(stage, 'lab-tool', 1);
-  await runOnAptNode(stage, 'apt-get -q update && apt-get -q -y install lab-tool');
-  const version = await publishPackageVersion(stage, 'pve-container', 4, { conflicts: ['lab-tool'] });
-  await runOnAptNode(stage, 'apt-get -q update');
-  const tried = await runServiceOnAptNode(stage);
-  const found = await verifyAptOutcome(stage, 'a set that removes a package', tried, {
+async function verifyPackageRemoval(fixture: AptFixture): Promise<readonly Verdict[]> {
+  await publishPackageVersion(fixture, 'lab-tool', 1);
+  await runOnAptNode(fixture, 'apt-get -q update && apt-get -q -y install lab-tool');
+  const version = await publishPackageVersion(fixture, 'pve-container', 4, { conflicts: ['lab-tool'] });
+  await runOnAptNode(fixture, 'apt-get -q update');
+  const result = await runServiceOnAptNode(fixture);
+  const found = await verifyAptOutcome(fixture, 'a set that removes a package', result, {
     phase: 'blocked',
     says: /would remove 1 package (that nobody has allowed to go|without your permission).*lab-tool/,
     versions: { 'lab-tool': '1.0+round1' },
   });
-  await writeAptFixtureConfig(stage, ['allow_removals: [lab-tool]']);
-  const after = await runServiceOnAptNode(stage);
-  await writeAptFixtureConfig(stage, []);
+  await writeAptFixtureConfig(fixture, ['allow_removals: [lab-tool]']);
+  const after = await runServiceOnAptNode(fixture);
+  await writeAptFixtureConfig(fixture, []);
   return [
     ...found,
-    ...(await verifyAptOutcome(stage, 'the same, with the package in allow_removals', after, {
+    ...(await verifyAptOutcome(fixture, 'the same, with the package in allow_removals', after, {
       phase: 'finished',
       says: /installing updates .*lab-tool will be removed/,
       versions: { 'pve-container': version, 'lab-tool': '-' },
@@ -218,33 +218,33 @@ async function verifyPackageRemoval(stage: AptFixture): Promise<readonly Verdict
   ];
 }
 
-async function verifyChangedRepository(stage: AptFixture): Promise<readonly Verdict[]> {
-  await publishPackageVersion(stage, 'qemu-server', 5);
-  const newest = async () => (await readRunJournals(stage.node)).at(-1)?.run;
+async function verifyChangedRepository(fixture: AptFixture): Promise<readonly Verdict[]> {
+  await publishPackageVersion(fixture, 'qemu-server', 5);
+  const newest = async () => (await readRunJournals(fixture.node)).at(-1)?.run;
   const before = await newest();
-  await runOnAptNode(stage, 'systemctl start --no-block proxroll.service');
+  await runOnAptNode(fixture, 'systemctl start --no-block proxroll.service');
   await pollUntil('a new run', 180_000, async () => ((await newest()) === before ? undefined : true));
-  await runOnAptNode(stage, 'proxroll pause');
-  const paused = await runServiceOnAptNode(stage, 'true');
-  const version = await publishPackageVersion(stage, 'qemu-server', 6);
-  await runOnAptNode(stage, 'apt-get -q update');
-  const tried = await runServiceOnAptNode(stage, 'proxroll resume');
-  const found = await verifyAptOutcome(stage, 'a repository moves while the run is paused', tried, {
+  await runOnAptNode(fixture, 'proxroll pause');
+  const paused = await runServiceOnAptNode(fixture, 'true');
+  const version = await publishPackageVersion(fixture, 'qemu-server', 6);
+  await runOnAptNode(fixture, 'apt-get -q update');
+  const result = await runServiceOnAptNode(fixture, 'proxroll resume');
+  const found = await verifyAptOutcome(fixture, 'a repository moves while the run is paused', result, {
     phase: 'paused',
     code: 'plan.moved',
     says: /run paused.*round6/,
     versions: {},
   });
-  await writeAptFixtureConfig(stage, ['moved_packages: go-on']);
-  const after = await runServiceOnAptNode(stage, 'proxroll resume');
-  await writeAptFixtureConfig(stage, []);
+  await writeAptFixtureConfig(fixture, ['moved_packages: go-on']);
+  const after = await runServiceOnAptNode(fixture, 'proxroll resume');
+  await writeAptFixtureConfig(fixture, []);
   return [
     createVerdict(
       'moved: the run is paused as asked before the upgrade',
       paused.status.paused?.code === 'asked' ? [] : [paused.status.phase],
     ),
     ...found,
-    ...(await verifyAptOutcome(stage, 'resumed with moved_packages: go-on', after, {
+    ...(await verifyAptOutcome(fixture, 'resumed with moved_packages: go-on', after, {
       phase: 'finished',
       says: /updates differ from the plan; added/,
       versions: { 'qemu-server': version },
@@ -252,25 +252,25 @@ async function verifyChangedRepository(stage: AptFixture): Promise<readonly Verd
   ];
 }
 
-async function verifyUnreachableSource(stage: AptFixture): Promise<readonly Verdict[]> {
-  const file = join(stage.node.host.root, 'etc/apt/sources.list.d/dead.list');
-  const version = await publishPackageVersion(stage, 'pve-container', 7);
-  // Nothing listens on that port of its own.
-  await writeFile(file, `deb [trusted=yes] http://127.0.0.1:9/debian ${stage.suite} main\n`);
-  await writeAptFixtureConfig(stage, ['attempts: { refresh: 1 }']);
-  const tried = await runServiceOnAptNode(stage);
-  const found = await verifyAptOutcome(stage, 'a source that cannot be fetched', tried, {
+async function verifyUnreachableSource(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const file = join(fixture.node.host.root, 'etc/apt/sources.list.d/dead.list');
+  const version = await publishPackageVersion(fixture, 'pve-container', 7);
+  // Nothing listens on this local port.
+  await writeFile(file, `deb [trusted=yes] http://127.0.0.1:9/debian ${fixture.suite} main\n`);
+  await writeAptFixtureConfig(fixture, ['attempts: { refresh: 1 }']);
+  const result = await runServiceOnAptNode(fixture);
+  const found = await verifyAptOutcome(fixture, 'a source that cannot be fetched', result, {
     phase: 'paused',
     code: 'refresh.failed',
     says: /run paused.*127\.0\.0\.1:9/,
     versions: {},
   });
   await rm(file);
-  await writeAptFixtureConfig(stage, []);
-  const after = await runServiceOnAptNode(stage, 'proxroll resume');
+  await writeAptFixtureConfig(fixture, []);
+  const after = await runServiceOnAptNode(fixture, 'proxroll resume');
   return [
     ...found,
-    ...(await verifyAptOutcome(stage, 'resumed after it was taken away', after, {
+    ...(await verifyAptOutcome(fixture, 'resumed after it was taken away', after, {
       phase: 'finished',
       says: onePackagePatched,
       versions: { 'pve-container': version },
@@ -278,51 +278,54 @@ async function verifyUnreachableSource(stage: AptFixture): Promise<readonly Verd
   ];
 }
 
-/** What `apt-get update` holds while it works, held for half a minute, as pveupdate does with slow repositories. */
+/** This script holds the lock of `apt-get update` for 30 seconds, as pveupdate does when a repository is slow. */
 const lockListsScript =
   'perl -MFcntl -e \'open F, ">", "/var/lib/apt/lists/lock" or die; my $lock = pack "s s x4 q q i", F_WRLCK, 0, 0, 0, 0; fcntl F, F_SETLKW, $lock or die; sleep 30\'';
 
-/** A slow package is being installed by somebody else, and the package lists are locked, for which apt itself does not wait. */
-async function verifyLockedApt(stage: AptFixture): Promise<readonly Verdict[]> {
-  await publishPackageVersion(stage, 'lab-slow', 1, { always: sleepIfSlowScript });
-  const version = await publishPackageVersion(stage, 'pve-container', 8);
+/**
+ * Another program installs a slow package while the package lists are locked too. apt does not wait for the lock on the lists
+ * by itself.
+ */
+async function verifyLockedApt(fixture: AptFixture): Promise<readonly Verdict[]> {
+  await publishPackageVersion(fixture, 'lab-slow', 1, { always: sleepIfSlowScript });
+  const version = await publishPackageVersion(fixture, 'pve-container', 8);
   await runOnAptNode(
-    stage,
+    fixture,
     `echo 25 >${slowFile}; apt-get -q update; systemd-run --quiet --collect --unit=lab-other -- apt-get -q -y install lab-slow`,
   );
   await pollUntil('somebody else to hold the lock', 60_000, async () =>
-    (await runOnAptNode(stage, "pgrep -fx 'sleep 25' || true")).trim() === '' ? undefined : true,
+    (await runOnAptNode(fixture, "pgrep -fx 'sleep 25' || true")).trim() === '' ? undefined : true,
   );
-  await runOnAptNode(stage, `systemd-run --quiet --collect --unit=lab-lists -- ${lockListsScript}`);
-  const tried = await runServiceOnAptNode(stage);
-  await runOnAptNode(stage, `rm -f ${slowFile}`);
+  await runOnAptNode(fixture, `systemd-run --quiet --collect --unit=lab-lists -- ${lockListsScript}`);
+  const result = await runServiceOnAptNode(fixture);
+  await runOnAptNode(fixture, `rm -f ${slowFile}`);
   return [
-    ...(await verifyAptOutcome(stage, 'somebody else installs packages and refreshes lists', tried, {
+    ...(await verifyAptOutcome(fixture, 'somebody else installs packages and refreshes lists', result, {
       phase: 'finished',
       says: /(somebody else|another program) is changing packages/,
       versions: { 'pve-container': version, 'lab-slow': '1.0+round1' },
     })),
     createVerdict(
       'locked: the refresh waited for lists that were locked',
-      /refresh: trying again \(apt on pve1 is locked by/.test(tried.log) ? [] : [tried.log.slice(-1500)],
+      /refresh: trying again \(apt on pve1 is locked by/.test(result.log) ? [] : [result.log.slice(-1500)],
     ),
   ];
 }
 
-async function verifyKilledUpgrade(stage: AptFixture): Promise<readonly Verdict[]> {
-  const version = await publishPackageVersion(stage, 'pve-container', 9, { always: sleepIfSlowScript });
-  await runOnAptNode(stage, `echo 60 >${slowFile}`);
-  const beginning = await captureAptBaseline(stage);
-  await runOnAptNode(stage, 'systemctl start --no-block proxroll.service');
-  // The daemons of the lab sleep for ever; only a number is the script's.
+async function verifyKilledUpgrade(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const version = await publishPackageVersion(fixture, 'pve-container', 9, { always: sleepIfSlowScript });
+  await runOnAptNode(fixture, `echo 60 >${slowFile}`);
+  const baseline = await captureAptBaseline(fixture);
+  await runOnAptNode(fixture, 'systemctl start --no-block proxroll.service');
+  // The lab's stub daemons run `sleep infinity`, so only the package script matches `sleep 60`.
   await pollUntil('the slow script', 180_000, async () =>
-    (await runOnAptNode(stage, "pgrep -fx 'sleep 60' || true")).trim() === '' ? undefined : true,
+    (await runOnAptNode(fixture, "pgrep -fx 'sleep 60' || true")).trim() === '' ? undefined : true,
   );
-  await runOnAptNode(stage, `rm -f ${slowFile}; systemctl kill -s KILL 'proxroll-upgrade-*'`);
-  const tried = await runServiceOnAptNode(stage, 'true', beginning);
-  const repair = await readRunLogFile(tried, 'repair-pve1.log');
+  await runOnAptNode(fixture, `rm -f ${slowFile}; systemctl kill -s KILL 'proxroll-upgrade-*'`);
+  const result = await runServiceOnAptNode(fixture, 'true', baseline);
+  const repair = await readRunLogFile(result, 'repair-pve1.log');
   return [
-    ...(await verifyAptOutcome(stage, 'SIGKILL inside the script of a package', tried, {
+    ...(await verifyAptOutcome(fixture, 'SIGKILL inside the script of a package', result, {
       phase: 'finished',
       says: /installing updates, trying again/,
       versions: { 'pve-container': version },
@@ -331,24 +334,24 @@ async function verifyKilledUpgrade(stage: AptFixture): Promise<readonly Verdict[
   ];
 }
 
-/** What came for a package that is gone, and the kernel before, which apt would remove too. */
-async function verifyAutoremove(stage: AptFixture): Promise<readonly Verdict[]> {
-  const before = `proxmox-kernel-${getKernelRelease(stage.suite, 'v1')}-signed`;
-  const kept = listProxmoxPackages(stage.suite, 'v1').find(({ name }) => name === before)?.version ?? '';
-  await publishPackageVersion(stage, 'lab-library', 1);
-  await publishPackageVersion(stage, 'lab-reader', 1, { depends: ['lab-library'] });
+/** Verifies that an orphaned dependency is removed, and that the previous kernel is kept although apt would remove it too. */
+async function verifyAutoremove(fixture: AptFixture): Promise<readonly Verdict[]> {
+  const before = `proxmox-kernel-${getKernelRelease(fixture.suite, 'v1')}-signed`;
+  const kept = listProxmoxPackages(fixture.suite, 'v1').find(({ name }) => name === before)?.version ?? '';
+  await publishPackageVersion(fixture, 'lab-library', 1);
+  await publishPackageVersion(fixture, 'lab-reader', 1, { depends: ['lab-library'] });
   await runOnAptNode(
-    stage,
+    fixture,
     `apt-get -q update && apt-get -q -y install lab-reader && apt-get -q -y remove lab-reader && apt-mark auto ${before}`,
   );
-  const unused = await runOnAptNode(stage, 'apt-get -s autoremove');
-  const version = await publishPackageVersion(stage, 'pve-container', 10);
-  await writeAptFixtureConfig(stage, ['clean_up: autoremove']);
-  const tried = await runServiceOnAptNode(stage);
-  await writeAptFixtureConfig(stage, []);
+  const unused = await runOnAptNode(fixture, 'apt-get -s autoremove');
+  const version = await publishPackageVersion(fixture, 'pve-container', 10);
+  await writeAptFixtureConfig(fixture, ['clean_up: autoremove']);
+  const result = await runServiceOnAptNode(fixture);
+  await writeAptFixtureConfig(fixture, []);
   return [
     createVerdict('clean-up: apt would remove the kernel before too', unused.includes(`Remv ${before}`) ? [] : [unused]),
-    ...(await verifyAptOutcome(stage, 'packages that nobody needs any more, with clean_up: autoremove', tried, {
+    ...(await verifyAptOutcome(fixture, 'packages that nobody needs any more, with clean_up: autoremove', result, {
       phase: 'finished',
       says: /finished removing unused packages.*lab-library/,
       versions: { 'pve-container': version, 'lab-library': '-', [before]: kept },

@@ -1,6 +1,7 @@
 /**
- * The proof `certificates`: an authority with a user of its own signs by the real openssl, and a real nginx shows what it is given. One certificate is
- * in Nginx Proxy Manager, one in files; of two others one server reloads late, and one not at all.
+ * The `certificates` proof signs certificates with the real openssl, in a certificate authority that has its own user, and
+ * serves them with a real nginx. One certificate is in Nginx Proxy Manager and three are in files. Of those three, one is
+ * reloaded normally, one late, and one never.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,36 +20,35 @@ import { bootWebServerHost, serveProxyManager, formatNginxSites } from './web-se
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { LabRequest } from '../cli/request.ts';
 
-/** Told a second time it does what it is told. */
+/** This script ignores the first call and reloads nginx on the second. */
 const lateReloadScript = `#!/bin/sh
 [ -e /run/told ] && exec systemctl reload nginx
 touch /run/told
 `;
 
-/** As an administrator makes one, with the lines of docs/certificates.md. */
+/** This script creates a certificate authority with the commands from docs/certificates.md. */
 const createAuthorityScript = `useradd --create-home ca
 runuser -u ca -- sh -c 'cd ~ca && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -keyout ca.key -out ca.crt -subj "/CN=Home CA"'`;
 
-/** @returns every obligation with whether it held */
 export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`certificates, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
-  // One after the other: the repository makes one package at a time.
+  // The hosts boot one after the other, because the repository builds one package at a time.
   const authority = await bootWebServerHost(cluster, labRun, 'authority', 51);
   const web = await bootWebServerHost(cluster, labRun, 'web', 52);
   await cluster.ssh.run(authority.address, createAuthorityScript);
   const manager = await serveProxyManager(cluster, world, web);
-  const own = ['web', 'late', 'deaf'] as const;
-  for (const name of own) {
+  const fileSites = ['web', 'late', 'deaf'] as const;
+  for (const name of fileSites) {
     const folder = join(web.root, 'etc/nginx/certificates', name);
     const pair = createCertificatePair(world, [`${name}.home.arpa`], 10 * 86_400_000);
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'fullchain.pem'), pair.certificate);
     await writeFile(join(folder, 'privkey.pem'), pair.key, { mode: 0o640 });
   }
-  const inFiles = own.map((name) => [`${name}.home.arpa`, `/etc/nginx/certificates/${name}`]);
+  const inFiles = fileSites.map((name) => [`${name}.home.arpa`, `/etc/nginx/certificates/${name}`]);
   const managed = ['app.home.arpa', 'photos.home.arpa'].map((name) => [name, '/data/custom_ssl/npm-1']);
   const sites = Object.fromEntries([...inFiles, ...managed]) as Readonly<Record<string, string>>;
   await writeFile(join(web.root, 'etc/nginx/conf.d/sites.conf'), formatNginxSites(manager.port, sites));
@@ -81,21 +81,21 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
   await runAsOperatorOrThrow(cluster, 'proxroll plan --stage certificates');
 
   printHeading('one start of the service');
-  const shown = () => readServedFingerprints(cluster, web.address, Object.keys(sites));
-  const before = await shown();
+  const readFingerprints = () => readServedFingerprints(cluster, web.address, Object.keys(sites));
+  const before = await readFingerprints();
   const startedMs = Date.now();
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   const { killed } = await killServiceRepeatedly(cluster, 2);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  const after = await shown();
+  const after = await readFingerprints();
   const { stdout: report } = await captureAsOperator(cluster, 'proxroll report');
-  const said = report.replaceAll(/\s+/g, ' ');
+  const output = report.replaceAll(/\s+/g, ' ');
   await runAsOperator(cluster, 'proxroll metrics | grep certificate');
   const renewed = Object.keys(sites).filter((name) => name !== 'deaf.home.arpa');
-  const leftBehind = `find /var/lib/proxroll/certificates -type f 2>/dev/null; grep -rl --exclude-dir=ssh 'PRIVATE KEY' /var/lib/proxroll; journalctl -u proxroll -u proxroll-resume | grep -c 'PRIVATE KEY' | grep -vx 0; true`;
-  const root_ = await cluster.ssh.run(authority.address, 'cat ~ca/ca.crt');
-  await writeFile(join(root, 'root/ca.crt'), root_);
+  const findLeftoverKeysScript = `find /var/lib/proxroll/certificates -type f 2>/dev/null; grep -rl --exclude-dir=ssh 'PRIVATE KEY' /var/lib/proxroll; journalctl -u proxroll -u proxroll-resume | grep -c 'PRIVATE KEY' | grep -vx 0; true`;
+  const caCertificate = await cluster.ssh.run(authority.address, 'cat ~ca/ca.crt');
+  await writeFile(join(root, 'root/ca.crt'), caCertificate);
   const verdicts = [
     createVerdict(`proxroll was killed twice`, killed === 2 ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
@@ -105,7 +105,7 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
     ),
     createVerdict('the server that does not reload has its old certificate back, and that is said', [
       ...(after['deaf.home.arpa'] === before['deaf.home.arpa'] ? [] : ['it shows another one']),
-      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(said) ? [] : ['it is not said']),
+      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(output) ? [] : ['it is not said']),
       ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
     ]),
     createVerdict(
@@ -117,18 +117,18 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
       splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx/certificates -name privkey.pem ! -perm 640')),
     ),
     createVerdict('no key lies about, in the state of proxroll or beside those in use', [
-      ...splitNonEmptyLines(await cluster.ssh.run(getFirstNodeAddress(cluster), leftBehind)),
+      ...splitNonEmptyLines(await cluster.ssh.run(getFirstNodeAddress(cluster), findLeftoverKeysScript)),
       ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx -name ".*proxroll*"')),
     ]),
   ];
 
   printHeading('the next run renews nothing that it has renewed');
   await runServiceToEnd(cluster);
-  const again = await shown();
+  const afterSecondRun = await readFingerprints();
   verdicts.push(
     createVerdict(
       'all show the same as before',
-      Object.keys(sites).filter((name) => again[name] !== after[name]),
+      Object.keys(sites).filter((name) => afterSecondRun[name] !== after[name]),
     ),
   );
   printSection('figures', `  ${killed} kills, ${renewed.length} names: ${formatSeconds(tookMs)}`);
@@ -142,7 +142,7 @@ function splitNonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Fingerprints by name, as a client on the first node sees them. */
+/** Returns the certificate fingerprint that a client on the first node sees for each name. */
 async function readServedFingerprints(
   cluster: LabCluster,
   address: string,

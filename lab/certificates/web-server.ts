@@ -1,6 +1,6 @@
 /**
- * A host with a real nginx. Some sites have certificates in files, the others those of Nginx Proxy Manager, whose pages are the simulated ones and sit
- * behind the same nginx, as the real ones do.
+ * This file boots a host with a real nginx. Some of its sites use certificate files and the others use Nginx Proxy Manager. The
+ * manager's API is simulated and sits behind the same nginx, as the real one does.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
@@ -17,10 +17,10 @@ import type { HttpRequest } from '../../src/ports/http.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 
-/** Of Debian. */
+/** The Debian packages that the web server host needs. */
 export const webServerPackages = ['nginx', 'openssl'];
 
-/** A booted host outside of the cluster, with nothing in it but its base system. */
+/** Boots a host outside the cluster that has only the base system and the web server packages. */
 export async function bootWebServerHost(
   cluster: LabCluster,
   labRun: LabRun,
@@ -42,7 +42,11 @@ export interface ServedProxyManager {
   readonly server: Server;
 }
 
-/** @param web the host whose nginx shows what is uploaded */
+/**
+ * Serves the simulated Nginx Proxy Manager API.
+ *
+ * @param web The host whose nginx serves the uploaded certificates.
+ */
 export async function serveProxyManager(
   cluster: LabCluster,
   world: World,
@@ -65,12 +69,12 @@ export async function serveProxyManager(
   };
   await write();
   const answer = async (request: HttpRequest) => {
-    const said = manager.answer(request);
-    if (said.status >= 300) return said;
+    const reply = manager.answer(request);
+    if (reply.status >= 300) return reply;
     if (request.url.endsWith('/upload')) await write();
-    if (request.method !== 'PUT') return said;
+    if (request.method !== 'PUT') return reply;
     const { exitCode } = await cluster.ssh.try(web.address, 'nginx -t && nginx -s reload');
-    return exitCode === 0 ? said : { ...said, status: 500, body: '{"error":{"code":500,"message":"Internal Error"}}' };
+    return exitCode === 0 ? reply : { ...reply, status: 500, body: '{"error":{"code":500,"message":"Internal Error"}}' };
   };
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];
@@ -80,7 +84,7 @@ export async function serveProxyManager(
       const method = request.method as HttpRequest['method'];
       const given = { method, url: `http://${web.address}${request.url ?? '/'}`, headers, deadlineMs: 1, effect: 'reads' } as const;
       answer({ ...given, body: Buffer.concat(chunks).toString() }).then(
-        ({ status, headers: said, body }) => response.writeHead(status, said).end(body),
+        ({ status, headers: reply, body }) => response.writeHead(status, reply).end(body),
         (error: unknown) => {
           console.error('lab: the manager could not answer:', error);
           request.socket.destroy();
@@ -95,7 +99,11 @@ export async function serveProxyManager(
   return { simulated: manager, port: (server.address() as AddressInfo).port, server };
 }
 
-/** The sites of the host, each with its name and its certificate. */
+/**
+ * Returns an nginx configuration with one TLS server for each site.
+ *
+ * @param sites The certificate folder of each server name.
+ */
 export function formatNginxSites(managerPort: number, sites: Readonly<Record<string, string>>): string {
   const tls = Object.entries(sites).map(
     ([name, folder]) => `server {

@@ -1,4 +1,4 @@
-/** The commands that need hosts, run inside the lab's namespaces. */
+/** This file dispatches the commands that run inside the lab's namespaces. */
 import { proveApt } from '../apt/prove.ts';
 import { isProofName, type ProofName } from '../catalog.ts';
 import { proveCertificates } from '../certificates/prove.ts';
@@ -44,7 +44,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   rehearse: proveRehearsal,
 };
 
-/** @returns the exit code, or `undefined` for a command that is not one of these */
+/** Returns the exit code of the command, or `undefined` if the command is unknown. */
 export async function runLabCommand(request: LabRequest, labRun: LabRun): Promise<number | undefined> {
   if (isProofName(request.command)) return printVerdictCounts(await implementations[request.command](labRun, request));
   const { suite, nodes } = request;
@@ -64,7 +64,7 @@ export async function runLabCommand(request: LabRequest, labRun: LabRun): Promis
   }
 }
 
-/** Ends with the counts that build.sh adds up. */
+/** Prints the pass and fail counts that build.sh adds up, and returns the exit code. */
 function printVerdictCounts(verdicts: readonly Verdict[]): number {
   const held = verdicts.filter((each) => each.held).length;
   console.log(`\n# pass ${held}\n# fail ${verdicts.length - held}`);

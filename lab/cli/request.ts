@@ -1,23 +1,23 @@
-/** What the command line asked for. */
+/** This file defines the parsed command line of the lab. */
 import type { Suite } from '../suite.ts';
 
 export interface LabRequest {
   readonly command: string;
   readonly suite: Suite;
   readonly nodes: number;
-  /** Absolute path of the package, where the command takes one. */
+  /** The absolute path of the package, if the command takes one. */
   readonly deb: string;
-  /** Absolute path of the package of an earlier release, instead of building it. */
+  /** The absolute path of an earlier release's package, which then does not have to be built. */
   readonly previous?: string;
   readonly sshUser?: string;
-  /** Absolute path of the file for the figures of a run. */
+  /** The absolute path of the file that receives the run's measurements. */
   readonly figures?: string;
-  /** Which proofs, troubles or situations of apt; empty means all. */
+  /** The names of the proofs or apt situations to run. An empty list runs all of them. */
   readonly only: readonly string[];
-  /** What is seen takes the place of what was recorded, instead of being held against it. */
+  /** Whether to overwrite `outcomes.json` instead of comparing with it. */
   readonly record?: boolean;
-  /** Chooses the random moments of a trouble. */
+  /** The seed that chooses the random moments at which faults are injected. */
   readonly seed: number;
-  /** How many troubles at the same time. */
+  /** The number of proofs that run at the same time. */
   readonly atOnce: number;
 }

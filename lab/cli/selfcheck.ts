@@ -1,4 +1,7 @@
-/** The lab on trial, without proxroll: what it promises of hosts, ssh, apt, corosync, reboots and faults, and how long each takes. */
+/**
+ * The self-check tests the lab without proxroll. It exercises hosts, ssh, apt, corosync, reboots and faults, and prints how
+ * long each takes.
+ */
 import assert from 'node:assert/strict';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { setLinkCut, setNodeFrozen, restoreNodePower, cutNodePower } from '../cluster/faults.ts';
@@ -9,37 +12,41 @@ import type { LabNode } from '../cluster/lab-cluster.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { Suite } from '../suite.ts';
 
-/** @throws AssertionError, or Error when something does not happen in time */
+/**
+ * Runs the self-check.
+ *
+ * @throws Error if an assertion fails or a wait times out.
+ */
 export async function runLabSelfCheck(labRun: LabRun, suite: Suite, nodes: number): Promise<void> {
-  const passed = startStopwatch();
+  const logPassed = startStopwatch();
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 500 }, labRun);
-  passed(`repository, layer and ${nodes} ${suite} hosts made`);
+  logPassed(`repository, layer and ${nodes} ${suite} hosts made`);
   await cluster.start();
-  passed('booted: ssh answers, corosync has all votes on every host');
+  logPassed('booted: ssh answers, corosync has all votes on every host');
   await assertSshBetweenAllNodes(cluster);
-  passed('ssh from every host to every host, by the known_hosts file of each node');
+  logPassed('ssh from every host to every host, by the known_hosts file of each node');
 
   const node = cluster.nodes.at(-1);
   assert(node !== undefined);
-  passed(`upgrade published and seen by apt: ${await assertUpgradeIsOffered(cluster, node)}`);
+  logPassed(`upgrade published and seen by apt: ${await assertUpgradeIsOffered(cluster, node)}`);
   await cluster.ssh.run(node.address, 'DEBIAN_FRONTEND=noninteractive apt-get -q -y dist-upgrade', 120_000);
   assert.equal(await cluster.ssh.run(node.address, 'dpkg --audit'), '');
-  passed(`${node.name} upgraded`);
+  logPassed(`${node.name} upgraded`);
   await assertRebootWorks(cluster, node);
   assert.equal((await cluster.ssh.run(node.address, 'uname -r')).trim(), getKernelRelease(suite, 'v2'));
-  passed(`${node.name} rebooted: new boot id, new kernel, member again`);
+  logPassed(`${node.name} rebooted: new boot id, new kernel, member again`);
 
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
   if (nodes > 1) {
     const move = await cluster.ssh.run(node.address, `qm migrate ${100 + nodes * 10 - 9} pve1 --online 1`);
     assert.match(move, /migration finished successfully/);
     assert.equal(world.guest(100 + nodes * 10 - 9).node, 'pve1');
-    passed(`a VM of the simulated cluster moved from ${node.name} to pve1`);
+    logPassed(`a VM of the simulated cluster moved from ${node.name} to pve1`);
   }
-  if (nodes > 2) await assertFaultsWork(cluster, node, passed);
+  if (nodes > 2) await assertFaultsWork(cluster, node, logPassed);
   assert.equal((await cluster.ssh.run(node.address, 'systemctl is-system-running')).trim(), 'running');
   assert.equal((await cluster.ssh.run(node.address, 'timedatectl show --property=NTPSynchronized --value')).trim(), 'yes');
-  passed('no failed unit');
+  logPassed('no failed unit');
 }
 
 async function assertSshBetweenAllNodes(cluster: LabCluster): Promise<void> {
@@ -69,31 +76,31 @@ async function assertRebootWorks(cluster: LabCluster, { name, address }: LabNode
   assert.notEqual(cluster.record.boots(name).at(-1)?.bootId, before.at(-1)?.bootId);
 }
 
-async function assertFaultsWork(cluster: LabCluster, node: LabNode, passed: (what: string) => void): Promise<void> {
+async function assertFaultsWork(cluster: LabCluster, node: LabNode, logPassed: (what: string) => void): Promise<void> {
   const others = cluster.nodes.length - 1;
   await setLinkCut(node, true);
   await waitForMemberCount(cluster, others);
   assert.equal((await cluster.ssh.try(node.address, 'true')).exitCode, 255);
-  passed(`link of ${node.name} cut, noticed by the others`);
+  logPassed(`link of ${node.name} cut, noticed by the others`);
   await setLinkCut(node, false);
   await cluster.whole(node, 60_000);
-  passed('healed, member again');
+  logPassed('healed, member again');
 
   await setNodeFrozen(node, true);
   await waitForMemberCount(cluster, others);
-  passed(`${node.name} frozen, noticed`);
+  logPassed(`${node.name} frozen, noticed`);
   await setNodeFrozen(node, false);
   await cluster.whole(node, 60_000);
-  passed('thawed, member again');
+  logPassed('thawed, member again');
 
   const boots = cluster.record.boots(node.name).length;
   await cutNodePower(node);
   await waitForMemberCount(cluster, others);
-  passed(`plug of ${node.name} pulled, noticed`);
+  logPassed(`plug of ${node.name} pulled, noticed`);
   restoreNodePower(node);
   await waitForBootCount(cluster, node.name, boots + 1);
   await cluster.whole(node, 60_000);
-  passed('plugged in, member again');
+  logPassed('plugged in, member again');
 }
 
 async function waitForBootCount(cluster: LabCluster, host: string, times: number): Promise<void> {
@@ -106,7 +113,7 @@ async function waitForMemberCount(cluster: LabCluster, members: number): Promise
   );
 }
 
-/** @returns a function that prints what was reached and the time since the last call */
+/** Returns a function that prints a message together with the time since its previous call. */
 function startStopwatch(): (what: string) => void {
   let last = Date.now();
   return (what) => {

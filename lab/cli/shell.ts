@@ -1,4 +1,4 @@
-/** A shell on a host of a living lab, from another terminal. */
+/** This file opens a shell on a host of a lab that is running in another terminal. */
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { listActiveLabRuns } from '../isolation/lab-run.ts';
@@ -6,7 +6,11 @@ import { LabSsh } from '../hosts/ssh.ts';
 import { getHostAddress } from '../hosts/network.ts';
 import { LabUnavailableError } from '../tools.ts';
 
-/** @param words a command for the host; without one, an interactive shell @returns its exit code */
+/**
+ * Returns the exit code of the shell.
+ *
+ * @param words The command to run on the host. If it is empty, the shell is interactive.
+ */
 export async function openHostShell(host: string, words: readonly string[]): Promise<number> {
   const [labRun, another] = await listActiveLabRuns();
   if (labRun === undefined) throw new LabUnavailableError('no lab is up');
@@ -28,7 +32,7 @@ export async function openHostShell(host: string, words: readonly string[]): Pro
   });
 }
 
-/** The first process inside: the child of `unshare`, itself a child of the run's owner. */
+/** Returns the pid of the first process in the lab's namespaces. It is the child of `unshare`, which is a child of the run's owner. */
 async function findLabInitProcess(owner: number): Promise<string> {
   const children = async (pid: string) => (await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')).trim().split(' ');
   for (const child of await children(String(owner))) {

@@ -1,7 +1,8 @@
 /**
- * The socket behind Proxmox's own programs: every host has it at /run/proxroll-lab/cluster.sock. What is asked under the name
- * `lab-announce` comes from the lab's own units; all else is answered by the simulated cluster, piece by piece as it is printed.
- * Either side tells the length of a text before it: `files/usr/local/lib/proxroll-lab/client`.
+ * The stubs of the Proxmox programs forward their calls to this socket, which every host sees at
+ * /run/proxroll-lab/cluster.sock. Calls of `lab-announce` come from the lab's own units. All other calls go to the simulated
+ * cluster, whose output is streamed back. Both sides prefix each string with its length; the client is
+ * `files/usr/local/lib/proxroll-lab/client`.
  */
 import { mkdir } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -14,32 +15,36 @@ export interface CommandReply {
   readonly stderr: string;
 }
 
-/** A program that was called on a host, and waits. */
+/** A program that was started on a host and is waiting for its reply. */
 export interface CommandCaller {
-  /** Fires when it ends before it has the answer. */
+  /** This signal fires if the program exits before it has received the reply. */
   readonly killed: AbortSignal;
   readonly stdin: string;
-  /** Has it print something before the answer. @returns when it is on its way */
+  /** Makes the program print output before the final reply. Resolves once the output has been sent. */
   print(stream: 'stdout' | 'stderr', bytes: Buffer): Promise<void>;
 }
 
 export interface CommandSocketListener {
-  /** A unit of the lab says something about its host. */
+  /** Is called when one of the lab's units reports an event on its host. */
   announced(host: string, words: readonly string[]): void;
-  /** A program of Proxmox was called. */
+  /** Is called when a Proxmox program is started on a host. */
   asked(host: string, argv: readonly [string, ...string[]], caller: CommandCaller): Promise<CommandReply>;
 }
 
-/** @param folder made here; bind it on every host */
+/**
+ * Starts listening on the socket.
+ *
+ * @param folder The socket's folder. It is created here and must be bind-mounted on every host.
+ */
 export async function serveCommandSocket(folder: string, listener: CommandSocketListener): Promise<Server> {
   await mkdir(folder, { recursive: true });
   const server = createServer((socket) => {
     const killed = new AbortController();
-    let asked = Buffer.alloc(0);
+    let request = Buffer.alloc(0);
     socket.on('data', (part: Buffer) => {
-      asked = Buffer.concat([asked, part]);
-      if (asked.length < 4 || asked.length < 4 + asked.readUInt32BE()) return;
-      handleRequest(parseLengthPrefixedStrings(asked.subarray(4)), listener, socket, killed.signal)
+      request = Buffer.concat([request, part]);
+      if (request.length < 4 || request.length < 4 + request.readUInt32BE()) return;
+      handleRequest(parseLengthPrefixedStrings(request.subarray(4)), listener, socket, killed.signal)
         .catch((error: unknown) => ({ exitCode: 255, stdout: '', stderr: `lab: ${String(error)}\n` }))
         .then(async ({ exitCode, stdout, stderr }) => {
           await sendOutput(socket, 'stdout', Buffer.from(stdout));
@@ -48,7 +53,7 @@ export async function serveCommandSocket(folder: string, listener: CommandSocket
         })
         .catch(() => socket.destroy());
     });
-    // However the connection ends: once the answer is out, nobody listens to the signal any more.
+    // It is safe to abort on every close, because nothing listens to the signal after the reply has been sent.
     socket.on('error', () => socket.destroy());
     socket.on('close', () => killed.abort());
   });
@@ -59,31 +64,30 @@ export async function serveCommandSocket(folder: string, listener: CommandSocket
   return server;
 }
 
-/** Each with its length before it. */
 function parseLengthPrefixedStrings(bytes: Buffer): readonly string[] {
   const found: string[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const end = at + 4 + bytes.readUInt32BE(at);
-    found.push(bytes.toString('utf8', at + 4, end));
-    at = end;
+  for (let position = 0; position < bytes.length;) {
+    const end = position + 4 + bytes.readUInt32BE(position);
+    found.push(bytes.toString('utf8', position + 4, end));
+    position = end;
   }
   return found;
 }
 
 async function handleRequest(
-  asked: readonly string[],
+  request: readonly string[],
   listener: CommandSocketListener,
   socket: Socket,
   killed: AbortSignal,
 ): Promise<CommandReply> {
-  const [host = '', stdin = '', program = '', ...words] = asked;
+  const [host = '', stdin = '', program = '', ...words] = request;
   if (program !== 'lab-announce')
     return listener.asked(host, [program, ...words], { killed, stdin, print: (stream, bytes) => sendOutput(socket, stream, bytes) });
   listener.announced(host, words);
   return { exitCode: 0, stdout: '', stderr: '' };
 }
 
-/** @returns when it is on its way, or nobody listens any more */
+/** Resolves when the output has been sent or the connection has closed. */
 function sendOutput(socket: Socket, stream: 'stdout' | 'stderr', printed: Buffer): Promise<void> {
   return new Promise(
     (resolve) =>

@@ -1,9 +1,9 @@
-/** corosync.conf in the form Proxmox VE writes it. */
+/** A node as it appears in corosync.conf, which the lab writes in the same format as Proxmox VE. */
 export interface CorosyncMember {
   readonly name: string;
   readonly index: number;
   readonly address: string;
-  /** Of its second link. */
+  /** The address of the node's second corosync link. */
   readonly second?: string;
 }
 

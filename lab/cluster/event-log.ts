@@ -1,4 +1,4 @@
-/** What happened in a run of the lab, with the time it was seen. The proof is read from it. */
+/** The event log records what happened to the hosts and when. The proofs use it as evidence. */
 
 export type LabEvent =
   | { readonly type: 'powered-on'; readonly host: string }
@@ -27,7 +27,7 @@ export class LabEventLog {
     return this.entries.flatMap((entry) => (entry.type === 'booted' && entry.host === host ? [entry] : []));
   }
 
-  /** The last view of a host's corosync since its last boot. */
+  /** Returns the latest quorum state that the host has reported since its last boot. */
   quorumOn(host: string): Extract<TimestampedLabEvent, { type: 'quorum' }> | undefined {
     for (const entry of [...this.entries].reverse()) {
       if (entry.host !== host) continue;

@@ -1,20 +1,20 @@
-/** Trouble for a host, done to the real one and told to the simulated cluster where it cannot see it by itself. */
+/** These functions inject faults into a real host. They also inform the simulated cluster if it cannot detect the fault by itself. */
 import type { World } from '../../sim/world/world.ts';
 import type { LabNode } from './lab-cluster.ts';
 
-/** The switch drops its link, or takes it up again; a cut outlives reboots. */
+/** Cuts or restores the node's network link at the switch. A cut link stays cut across reboots. */
 export async function setLinkCut({ name, host }: LabNode, cut: boolean, world?: World): Promise<void> {
   await host.link(!cut);
   world?.cut(name, cut);
 }
 
-/** Hung: ping and TCP connect still answer, nothing else moves. */
+/** Freezes or thaws the node. A frozen node still answers ping and accepts TCP connections, but does nothing else. */
 export async function setNodeFrozen({ name, host }: LabNode, hung: boolean, world?: World): Promise<void> {
   await host.freeze(hung);
   world?.hang(name, hung);
 }
 
-/** Dark at once, and dark until `plugIn`. */
+/** Turns the node off immediately. It stays off until `restoreNodePower` is called. */
 export async function cutNodePower({ host }: LabNode): Promise<void> {
   await host.pullPlug();
 }
@@ -23,12 +23,12 @@ export function restoreNodePower({ host }: LabNode): void {
   host.powerOn();
 }
 
-/** Its next reboot takes `ms` between going down and power. */
+/** Sets how long the node stays off during its next reboot. */
 export function setRebootDelay({ host }: LabNode, ms: number): void {
   host.returns = { kind: 'after', ms };
 }
 
-/** Its next reboot ends in the dark, until `plugIn`. */
+/** Makes the node stay off after its next reboot, until `restoreNodePower` is called. */
 export function stayOffAfterReboot({ host }: LabNode): void {
   host.returns = { kind: 'never' };
 }

@@ -1,4 +1,4 @@
-/** A cluster of booted hosts on one switch, with its repository, keys, /etc/pve and corosync: from nothing to quorate. */
+/** This file builds a cluster of booted hosts on one switch, including its apt repository, keys, /etc/pve and corosync. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -21,15 +21,15 @@ import type { Suite } from '../suite.ts';
 export interface LabClusterOptions {
   readonly suite: Suite;
   readonly nodes: number;
-  /** What follows the power-on of a rebooted host: the time its firmware takes. */
+  /** The simulated firmware time, for which a rebooting host stays off. */
   readonly firmwareMs: number;
-  /** corosync has a second one, over a switch of its own. */
+  /** Whether corosync has a second link over a separate switch. */
   readonly secondLink?: true;
 }
 
 export const labClusterName = 'lab';
 
-/** Answers a Proxmox program that was called on a host. */
+/** Handles the call of a Proxmox program on a host. */
 export type ProxmoxCommandHandler = (host: string, argv: readonly [string, ...string[]], caller: CommandCaller) => Promise<CommandReply>;
 
 /** One call of a Proxmox program. */
@@ -37,7 +37,7 @@ export interface ProxmoxCommandCall {
   readonly host: string;
   readonly argv: readonly string[];
   readonly atMs: number;
-  /** Missing as long as it runs. */
+  /** The end time is `undefined` while the program is still running. */
   endMs: number | undefined;
 }
 
@@ -52,7 +52,7 @@ export class LabCluster {
   readonly record = new LabEventLog();
   /** Every call of a Proxmox program so far. */
   readonly calls: ProxmoxCommandCall[] = [];
-  /** What answers `pvesh`, `qm` and the like. Replaced by the simulated cluster. */
+  /** The handler for `pvesh`, `qm` and the other Proxmox programs. `attachSimulatedCluster` replaces it. */
   asked: ProxmoxCommandHandler = (_host, [program]) =>
     Promise.resolve({ exitCode: 111, stdout: '', stderr: `${program}: no simulated cluster in this lab\n` });
 
@@ -65,7 +65,7 @@ export class LabCluster {
     readonly ssh: LabSsh,
   ) {}
 
-  /** Makes the hosts, powered off. Call it inside the lab's namespaces, once. */
+  /** Creates the hosts without powering them on. Call this once, inside the lab's namespaces. */
   static async make(plan: LabClusterOptions, labRun: LabRun): Promise<LabCluster> {
     const tools = await prepareTools();
     const base = await prepareBaseFileSystem(plan.suite, tools);
@@ -75,14 +75,14 @@ export class LabCluster {
     if (plan.secondLink === true) await createSecondSwitch();
     await repository.serve();
 
-    const names = Array.from({ length: plan.nodes }, (_, at) => `pve${at + 1}`);
+    const names = Array.from({ length: plan.nodes }, (_, position) => `pve${position + 1}`);
     const pmxcfs = new Pmxcfs(join(labRun.folder, 'pve'), names);
     await pmxcfs.prepare();
     const answers = join(labRun.folder, 'answers');
     const nodes: LabNode[] = [];
     const cluster = new LabCluster(plan, labRun.folder, nodes, pmxcfs, repository, new LabSsh(labRun.folder));
-    for (const [at, name] of names.entries()) {
-      const index = at + 1;
+    for (const [position, name] of names.entries()) {
+      const index = position + 1;
       const agents = join(cluster.agents, name);
       await mkdir(agents, { recursive: true });
       const binds = [...pmxcfs.binds(name), [answers, '/run/proxroll-lab'] as const, [agents, '/run/qemu-server'] as const];
@@ -106,7 +106,7 @@ export class LabCluster {
     return cluster;
   }
 
-  /** Powers all hosts on and waits until ssh answers and, with two or more, corosync has all votes on every one. */
+  /** Powers on all hosts and waits until they answer ssh and, if there is more than one, corosync has all votes on each of them. */
   async start(): Promise<void> {
     for (const node of this.nodes) node.host.powerOn();
     await Promise.all(this.nodes.map((node) => this.whole(node, 600_000)));
@@ -125,7 +125,7 @@ export class LabCluster {
     });
   }
 
-  /** Has a folder for each node, which it sees as /run/qemu-server: there are the sockets of guest agents. */
+  /** This folder has a subfolder for each node, which the node sees as /run/qemu-server. The guest agent sockets are in there. */
   get agents(): string {
     return join(this.folder, 'agents');
   }
@@ -145,7 +145,7 @@ export class LabCluster {
     return node;
   }
 
-  /** What a host is before its first boot: name, keys, membership. */
+  /** Writes each host's name, keys and corosync configuration before its first boot. */
   async #settle(labRun: LabRun): Promise<void> {
     const hosts = this.nodes.map(({ name, address, host }) => ({ name, address, root: host.root }));
     const names = this.nodes.map(({ name, address }) => `${address} ${name}.lab.test ${name}\n`);
@@ -166,7 +166,7 @@ export class LabCluster {
   #announced(host: string, words: readonly string[]): void {
     const [what, first, ...rest] = words;
     if (what === 'booted') {
-      // Nobody outside sees a soft reboot begin.
+      // The start of a soft reboot is not visible from outside the host, so it is recorded now.
       if (first?.includes('+') === true) this.record.add({ type: 'went-down', host, how: 'reboot' });
       this.record.add({ type: 'booted', host, bootId: first ?? '', kernel: rest[0] ?? '' });
     } else if (what === 'quorum') this.record.add({ type: 'quorum', host, quorate: first === 'Yes', members: rest.map(Number) });

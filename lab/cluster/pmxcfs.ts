@@ -1,22 +1,22 @@
 /**
- * /etc/pve of the lab: shared folders for what the whole cluster sees, and for each host a folder of its own around them, since
- * `.members` names the reader's own node. Written from what the simulated cluster says; the lock folder follows pmxcfs's rule.
- * Not as the real one: it stays writable without quorum, and top-level files written by a host stay on that host.
+ * This file emulates /etc/pve. Cluster-wide folders are shared, and each host has its own top-level folder because `.members`
+ * names the node that reads it. The contents come from the simulated cluster, and locks expire as they do in pmxcfs. Unlike the
+ * real file system, it stays writable without quorum, and top-level files that a host writes stay on that host.
  */
 import { mkdir, readdir, rename, rm, rmdir, stat, symlink, utimes, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 const sharedFolders = ['nodes', 'priv', 'ha', 'mapping', 'sdn', 'firewall', 'virtual-guest'];
 
-/** A lock that was not refreshed for so long goes when somebody asks for it. */
+/** A lock that has not been refreshed for this long is removed when another process requests it. */
 const lockExpiryMs = 120_000;
 
 export class Pmxcfs {
   readonly shared: string;
   readonly #written = new Map<string, string>();
-  /** When each lock was written last; its own time may stay the same. */
+  /** The time at which each lock was last refreshed. Its mtime is not enough, because that may stay the same. */
   readonly #refreshed = new Map<string, number>();
-  /** The change time of locks whose request was answered here. */
+  /** The ctime of each lock after this class rejected a request for it. */
   readonly #answered = new Map<string, number>();
 
   constructor(
@@ -40,18 +40,18 @@ export class Pmxcfs {
     await mkdir(join(this.shared, 'priv/lock'), { recursive: true });
   }
 
-  /** What a host mounts, in this order. */
+  /** Returns the bind mounts of a host, in the order in which they must be mounted. */
   binds(host: string): readonly (readonly [outside: string, onHost: string])[] {
     return [[join(this.folder, host), '/etc/pve'], ...sharedFolders.map((name) => [join(this.shared, name), `/etc/pve/${name}`] as const)];
   }
 
-  /** Makes the files those that `filesOf` names for each host (paths below /etc/pve). What others put there stays. */
+  /** Writes the files that `filesOf` returns for each host, with paths relative to /etc/pve. Files written by others are kept. */
   async write(filesOf: (host: string) => ReadonlyMap<string, string>): Promise<void> {
     const wanted = new Map<string, string>();
     for (const host of this.hosts) for (const [path, text] of filesOf(host)) wanted.set(join(this.#place(host, path), path), text);
     for (const [path, text] of wanted) {
       if (this.#written.get(path) === text) continue;
-      // Where no host looks: the real one shows nothing half written either.
+      // The temporary file is hidden from the hosts, because the real pmxcfs never shows a partly written file either.
       await writeFileAtomically(join(this.folder, path), text, join(this.folder, 'fresh'));
       this.#written.set(path, text);
     }
@@ -61,18 +61,21 @@ export class Pmxcfs {
     }
   }
 
-  /** One look at the locks: an expired one that was asked for (mtime 0) goes, another request leaves no trace. */
+  /**
+   * Processes lock requests, which a host makes by setting the mtime to 0. An expired lock is removed, and any other gets its
+   * mtime back.
+   */
   async keepLocks(now: number): Promise<void> {
     const locks = join(this.shared, 'priv/lock');
     for (const name of await readdir(locks)) {
       const path = join(locks, name);
-      const seen = await stat(path).catch(() => undefined);
-      if (seen === undefined) continue;
-      if (seen.mtimeMs > 0) {
-        if (seen.ctimeMs !== this.#answered.get(name)) this.#refreshed.set(name, seen.ctimeMs);
+      const stats = await stat(path).catch(() => undefined);
+      if (stats === undefined) continue;
+      if (stats.mtimeMs > 0) {
+        if (stats.ctimeMs !== this.#answered.get(name)) this.#refreshed.set(name, stats.ctimeMs);
         continue;
       }
-      const refreshed = this.#refreshed.get(name) ?? seen.ctimeMs;
+      const refreshed = this.#refreshed.get(name) ?? stats.ctimeMs;
       if (now - refreshed > lockExpiryMs) await rmdir(path);
       else {
         await utimes(path, refreshed / 1000, refreshed / 1000);
@@ -87,13 +90,17 @@ export class Pmxcfs {
   }
 }
 
-/** Readers see the old text or the new. @param fresh where the new one is written first, on the same file system */
+/**
+ * Replaces a file so that readers see either the old or the new text.
+ *
+ * @param temporaryPath A path on the same file system.
+ */
 export async function writeFileAtomically(
   path: string,
   text: string,
-  fresh = join(dirname(path), `.${basename(path)}.new`),
+  temporaryPath = join(dirname(path), `.${basename(path)}.new`),
 ): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  await writeFile(fresh, text);
-  await rename(fresh, path);
+  await writeFile(temporaryPath, text);
+  await rename(temporaryPath, path);
 }

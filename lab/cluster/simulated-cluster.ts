@@ -1,6 +1,6 @@
 /**
- * The simulated cluster behind the hosts, in real time: it knows guests, HA, storages and tasks, while power, packages, boots and
- * membership are those of the real hosts and told to it.
+ * This file runs the simulated cluster in real time behind the hosts. The simulation owns guests, HA, storages and tasks.
+ * Power, packages, boots and membership come from the real hosts and are forwarded to it.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import type { GuestSpec, SimLatencies, WorldSpec } from '../../sim/world/spec.ts
 import type { SimTimers } from '../../sim/runtime/timers.ts';
 import type { LabCluster } from './lab-cluster.ts';
 
-/** The order of states is the real one; waiting for it is not what the lab is for. */
+/** State changes happen in the real order but much faster, to keep the lab quick. */
 const shortLatencies: Partial<SimLatencies> = {
   migrationStartMs: 1_500,
   migrationEndMs: 500,
@@ -31,10 +31,10 @@ const shortLatencies: Partial<SimLatencies> = {
   guestShutdownMs: 2_000,
 };
 
-/** Longer than any run: the hosts' corosync says when a node joins, not a timer. */
+/** This delay is longer than any run, because the hosts' real corosync decides when a node rejoins. */
 const neverMs = 30 * 86_400_000;
 
-/** Latest delay of a timer; a longer one would fire at once. */
+/** Node.js fires a timer immediately if its delay is longer than this. */
 const maxTimerDelayMs = 2 ** 31 - 1;
 
 const realTimers: SimTimers = {
@@ -46,7 +46,7 @@ const realTimers: SimTimers = {
   },
 };
 
-/** Puts a simulated cluster with these guests, and what else it has, behind the hosts. Call it when they are up. */
+/** Creates a simulated cluster with these guests and lets it answer the hosts' Proxmox commands. Call this after the hosts have booted. */
 export async function attachSimulatedCluster(
   cluster: LabCluster,
   guests: Readonly<Record<number, GuestSpec>>,
@@ -76,19 +76,19 @@ export async function attachSimulatedCluster(
   return world;
 }
 
-/** A program that ends with its host's power got no signal, and cleans nothing up: the world is told of the power itself. */
+/** Forwards the kill signal only while the host has power. A program that dies in a power cut gets no signal and cannot clean up. */
 function createKillSignal(cluster: LabCluster, host: string, killed: AbortSignal): AbortSignal {
   const signal = new AbortController();
   killed.addEventListener('abort', () => (cluster.node(host).host.isPlugged ? signal.abort() : undefined), { once: true });
   return signal.signal;
 }
 
-/** The simulated `pvesr` is the one behind `env`, which here is the host's own and runs the program under its own name. */
+/** The simulator expects `pvesr` to be called through `env`. On a real host `env` has already run, so the prefix is added back. */
 function toSimulatedArgv(argv: readonly [string, ...string[]]): readonly [string, ...string[]] {
   return argv[0] === 'pvesr' ? ['env', 'TZ=UTC', ...argv] : argv;
 }
 
-/** Tells the world what became of its hosts. */
+/** Informs the simulated cluster when a host boots, goes down or joins the quorum. */
 function forwardHostEvents(cluster: LabCluster, world: World): void {
   cluster.record.listen((entry) => {
     switch (entry.type) {
@@ -109,42 +109,42 @@ function forwardHostEvents(cluster: LabCluster, world: World): void {
   });
 }
 
-/** Keeps /etc/pve and what each node notes of its tasks as the world has it, from now on. */
+/** Keeps /etc/pve and each node's list of active tasks in sync with the simulated cluster from now on. */
 async function startFileSync(cluster: LabCluster, world: World): Promise<void> {
   const filesOf = (host: string) => {
     const files = world.pmxcfsFiles(host);
     if (files.has('corosync.conf')) files.set('corosync.conf', cluster.corosyncConf);
     return files;
   };
-  const noted = new Map<string, string>();
-  const noteTasks = async ({ name, host }: (typeof cluster.nodes)[number]) => {
+  const writtenTasks = new Map<string, string>();
+  const writeTasks = async ({ name, host }: (typeof cluster.nodes)[number]) => {
     const text = formatActiveTasksFile(world.node(name), world) ?? '';
-    if (noted.get(name) === text) return;
+    if (writtenTasks.get(name) === text) return;
     await writeFileAtomically(join(host.root, 'var/log/pve/tasks/active'), text);
-    noted.set(name, text);
+    writtenTasks.set(name, text);
   };
-  const look = async () => {
+  const syncFiles = async () => {
     await cluster.pmxcfs.write(filesOf);
-    for (const node of cluster.nodes) await noteTasks(node);
+    for (const node of cluster.nodes) await writeTasks(node);
     await cluster.pmxcfs.keepLocks(Date.now());
   };
-  await look();
-  const again = () => {
-    look()
+  await syncFiles();
+  const syncPeriodically = () => {
+    syncFiles()
       .catch((error: unknown) => console.error('lab: the files of Proxmox VE could not be written:', error))
-      .finally(() => setTimeout(again, 200));
+      .finally(() => setTimeout(syncPeriodically, 200));
   };
-  again();
+  syncPeriodically();
 }
 
-/** Guests of the proof: two VMs a node on shared storage, one container, one VM in the hands of the HA manager. */
+/** Returns two VMs per node on shared storage, one container and, if there is more than one node, one HA-managed VM. */
 export function buildDefaultGuests(nodes: number): Readonly<Record<number, GuestSpec>> {
-  const names = Array.from({ length: nodes }, (_, at) => `pve${at + 1}`);
+  const names = Array.from({ length: nodes }, (_, position) => `pve${position + 1}`);
   const small = { memoryBytes: 512 * MiB, cores: 1 };
   const guests: Record<number, GuestSpec> = {};
-  for (const [at, on] of names.entries()) {
-    guests[101 + at * 10] = { ...small, on, name: `web${at + 1}` };
-    guests[102 + at * 10] = { ...small, on, name: `db${at + 1}`, memoryBytes: 1024 * MiB };
+  for (const [position, on] of names.entries()) {
+    guests[101 + position * 10] = { ...small, on, name: `web${position + 1}` };
+    guests[102 + position * 10] = { ...small, on, name: `db${position + 1}`, memoryBytes: 1024 * MiB };
   }
   const last = names.at(-1) ?? 'pve1';
   guests[201] = { ...small, kind: 'lxc', on: last, name: 'proxy' };

@@ -1,6 +1,6 @@
 /**
- * The proof `devices`: a site of UniFi behind a real HTTPS server. Its switches are those of the lab, so that one that restarts takes the links of the
- * hosts with it, while corosync goes on over its second one.
+ * The `devices` proof serves a simulated UniFi site from a real HTTPS server. When one of its switches restarts, the hosts
+ * really lose the links that are connected to it, and corosync must continue over its second link.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ const [gateway, core, spare, rack, attic, office, shed] = [mac(1), mac(2), mac(3
 const newerFirmware = '7.2.120.16300';
 const bootMs = 8_000;
 
-/** A gateway, three switches, a pair in a mesh and four access points, each with its own trouble. */
+/** The site has a gateway, three switches, a meshed pair of access points, and five more access points, most of which have a fault. */
 const devices: Readonly<Record<string, UnifiDeviceSpec>> = {
   [gateway]: { type: 'ugw', name: 'gateway', model: 'UGW3', bootMs },
   [core]: { type: 'usw', name: 'core', model: 'US16P150', uplink: gateway, newer: newerFirmware, bootMs },
@@ -41,38 +41,38 @@ const devices: Readonly<Record<string, UnifiDeviceSpec>> = {
   [mac(10)]: { type: 'uap', name: 'porch', model: 'U6E', uplink: rack, bootMs, losesAnswers: 1 },
   [shed]: { type: 'uap', name: 'shed', model: 'U7LT', uplink: core, bootMs, isDeaf: true },
 };
-/** Those that only ssh can restart. */
+/** These devices can only be restarted over ssh. */
 const sshOnlyDevices = [office, shed];
 const devicePassword = 'lab-device-password';
 
-/** What a lone node has of it, which takes two minutes. */
+/** The single-node variant uses only these devices and takes two minutes. */
 const singleNodeDevices: readonly string[] = [gateway, core, attic, shed];
 
-/** On a lone node there are four devices, and proxroll is killed once. @returns every obligation with whether it held */
+/** Runs the proof. The single-node variant has four devices and kills proxroll once. */
 export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
-  const isShort = nodes === 1;
+  const isSingleNode = nodes === 1;
   printHeading(`devices of a network, ${suite}, ${nodes} nodes`);
-  const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000, ...(isShort ? {} : { secondLink: true }) }, labRun);
+  const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000, ...(isSingleNode ? {} : { secondLink: true }) }, labRun);
   await cluster.start();
-  const cables = Object.fromEntries(cluster.nodes.map(({ name }) => [name, isShort ? [core] : [core, core]]));
-  const site = isShort ? Object.fromEntries(Object.entries(devices).filter(([one]) => singleNodeDevices.includes(one))) : devices;
+  const cables = Object.fromEntries(cluster.nodes.map(({ name }) => [name, isSingleNode ? [core] : [core, core]]));
+  const site = isSingleNode ? Object.fromEntries(Object.entries(devices).filter(([one]) => singleNodeDevices.includes(one))) : devices;
   const spec: UnifiControllerSpec = { devices: site, cables, reportsEveryMs: 3_000, downloadMs: 2_000, backupAgeMs: 48 * 3_600_000 };
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes), { controllers: { [switchAddress]: spec } });
   const [controller] = world.controllers;
   if (controller === undefined) throw new Error('the lab has no controller');
   controller.macOf = ({ name }, link) => getMacAddress(cluster.node(name).index, link);
-  // Corosync of the hosts sees for itself what is cut.
+  // The hosts' real corosync detects cut links by itself.
   controller.cut = () => undefined;
   const served = await startControllerHttpsServer(() => controller, switchAddress);
   await installProxroll(cluster, { deb });
-  const doors = await startDeviceSshServers(controller);
+  const sshServers = await startDeviceSshServers(controller);
   const root = cluster.node('pve1').host.root;
   await writeFile(join(root, 'etc/proxroll/devices'), `${devicePassword}\n`, { mode: 0o600 });
   await writeFile(join(root, 'etc/proxroll/unifi'), `${simulatedUnifiKey}\n`, { mode: 0o600 });
   const named = Object.entries(site).map(([one, { name = '' }]) => `      '${one}': ${name}`);
   await writeFile(
     join(root, 'etc/proxroll/config.yaml'),
-    `${isShort ? 'guests: { default: shutdown }\n' : ''}machines:
+    `${isSingleNode ? 'guests: { default: shutdown }\n' : ''}machines:
   network:
     kind: unifi
     host: ${switchAddress}
@@ -85,13 +85,13 @@ ${named.join('\n')}
 `,
   );
   await runAsOperatorOrThrow(cluster, 'proxroll config check');
-  const strange = await captureAsOperator(cluster, 'proxroll plan');
+  const untrustedPlan = await captureAsOperator(cluster, 'proxroll plan');
   const { stderr: shown } = await captureAsOperator(cluster, 'proxroll trust network');
   const fingerprint = /(?:[0-9A-F]{2}:){31}[0-9A-F]{2}/.exec(shown.replaceAll(/\s+/g, ''))?.[0] ?? '';
   await runAsOperatorOrThrow(cluster, `proxroll trust network --fingerprint ${fingerprint}`);
   await runAsOperatorOrThrow(cluster, 'proxroll devices');
-  const crowded = (await captureAsOperator(cluster, 'proxroll plan --stage unifi')).stdout.replaceAll(/\s+/g, ' ');
-  if (!isShort) {
+  const sharedSwitchPlan = (await captureAsOperator(cluster, 'proxroll plan --stage unifi')).stdout.replaceAll(/\s+/g, ' ');
+  if (!isSingleNode) {
     printHeading('corosync has its second link over another switch');
     for (const { name } of cluster.nodes) cables[name] = [core, spare];
   }
@@ -100,7 +100,7 @@ ${named.join('\n')}
   printHeading('one start of the service');
   const startedMs = Date.now();
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  const wanted = isShort ? 1 : 4;
+  const wanted = isSingleNode ? 1 : 4;
   const { killed } = await killServiceRepeatedly(cluster, wanted);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
@@ -111,14 +111,14 @@ ${named.join('\n')}
   const verdicts = [
     createVerdict(
       'a certificate that nobody has accepted is refused, with the command that accepts it',
-      findMissingText(strange.stdout.replaceAll(/\s+/g, ' '), /proxroll trust/),
+      findMissingText(untrustedPlan.stdout.replaceAll(/\s+/g, ' '), /proxroll trust/),
     ),
-    ...(isShort
+    ...(isSingleNode
       ? []
       : [
           createVerdict(
             'the switch that carries both links of corosync is refused, with what would let it go',
-            findMissingText(crowded, /core .*cluster would lose quorum/),
+            findMissingText(sharedSwitchPlan, /core .*cluster would lose quorum/),
           ),
         ]),
     createVerdict('what opens the devices is in no log', log.includes(devicePassword) ? ['it is in the journal'] : []),
@@ -148,13 +148,15 @@ ${named.join('\n')}
   printSection('figures', `  ${killed} kills, ${names.length} devices: ${formatSeconds(tookMs)}`);
   printSection('obligations', formatVerdicts(verdicts));
   await served.close();
-  for (const door of doors) door.close();
+  for (const door of sshServers) door.close();
   return verdicts;
 }
 
-/** A real ssh server for each device that does not listen to its controller. */
+/** Starts a real ssh server for each device that ignores its controller. */
 async function startDeviceSshServers(controller: SimUnifiController): Promise<readonly DeviceSshServer[]> {
-  const addresses = new Map(await Promise.all(sshOnlyDevices.map(async (one, at) => [one, await addSwitchAddress(at + 1)] as const)));
+  const addresses = new Map(
+    await Promise.all(sshOnlyDevices.map(async (one, position) => [one, await addSwitchAddress(position + 1)] as const)),
+  );
   const { addressOf } = controller;
   controller.addressOf = (one) => addresses.get(one) ?? addressOf(one);
   controller.hostKey = getDeviceHostKeyFingerprint();
@@ -172,14 +174,14 @@ async function startDeviceSshServers(controller: SimUnifiController): Promise<re
   );
 }
 
-/** A switch of the site that is off takes the links of the hosts that hang on it. */
+/** Cuts the hosts' real links while the simulated switch that they are connected to is down. */
 function mirrorSwitchOutages(cluster: LabCluster, controller: SimUnifiController, { log }: World): void {
   log.listen(({ event }) => {
     const device = event.type === 'machine' ? controller.devices.find(({ name }) => name === event.machine) : undefined;
     if (event.type !== 'machine' || device === undefined) return;
     for (const node of cluster.nodes)
-      for (const [link, at] of (controller.spec.cables?.[node.name] ?? []).entries())
-        if (at === device.mac) setCable(node, link === 0 ? 0 : 1, event.up);
+      for (const [link, position] of (controller.spec.cables?.[node.name] ?? []).entries())
+        if (position === device.mac) setCable(node, link === 0 ? 0 : 1, event.up);
   });
 }
 

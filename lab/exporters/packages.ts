@@ -1,4 +1,4 @@
-/** Debian's own exporter and its own Prometheus, fetched once for each release. */
+/** This file downloads Debian's node exporter and Prometheus packages, once for each Debian release. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,13 +10,13 @@ import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
 const names = ['prometheus-node-exporter', 'prometheus'] as const;
 
 export interface MonitoringPackages {
-  /** For the repository of the hosts. */
+  /** The path of the exporter's .deb file, which is added to the lab's repository. */
   readonly exporter: string;
-  /** The program alone: its pages need a dozen packages. */
+  /** The path of the Prometheus binary. The package is not installed, because its web pages need a dozen more packages. */
   readonly prometheus: string;
 }
 
-/** Needs the network the first time. */
+/** Returns the cached packages. The first call needs network access. */
 export async function downloadMonitoringPackages(suite: Suite): Promise<MonitoringPackages> {
   const folder = join(cacheFolder, `monitoring-${suite}-${hashOf([suite, ...names])}`);
   if (!(await exists(folder))) {

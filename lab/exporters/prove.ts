@@ -1,6 +1,7 @@
 /**
- * The proof `exporters`: Debian's own exporter on a node and on a file server, asked by a real Prometheus, while another program has the port on a third
- * machine and proxroll is killed in between. Afterwards a run has nothing to do, and a start of the machine before its network is up harms nobody.
+ * The `exporters` proof installs Debian's node exporter on a node and a file server, and scrapes both with a real Prometheus.
+ * Another program occupies the port on a third machine, and proxroll is killed during the run. Afterwards a second run must
+ * have nothing to do, and the exporter must recover if it starts before its address is configured.
  */
 import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,13 +24,13 @@ import { createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
 import { downloadMonitoringPackages } from './packages.ts';
 
-/** `monitor` runs Prometheus, and something else on the port of the exporter. */
+/** The `monitor` host runs Prometheus and another program that occupies the exporter's port. */
 const hostIndexes = { nas: 41, monitor: 42 } as const;
 type Name = keyof typeof hostIndexes;
 const getMachineAddress = (name: Name): string => getHostAddress(hostIndexes[name]);
 const unit = 'prometheus-node-exporter';
 
-/** On a lone node proxroll is killed once. @returns every obligation with whether it held */
+/** Runs the proof. The single-node variant kills proxroll only once. */
 export async function proveExporters(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`exporters, ${suite}, ${nodes} nodes`);
   const { exporter, prometheus } = await downloadMonitoringPackages(suite);
@@ -37,7 +38,7 @@ export async function proveExporters(labRun: LabRun, { deb, suite, nodes }: LabR
   await cluster.start();
   await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
   const layers = await buildMachineLayers(await prepareBaseFileSystem(suite, await prepareTools()), cluster, labRun);
-  const on = (name: Name, script: string): Promise<string> => cluster.ssh.run(getMachineAddress(name), script);
+  const runOn = (name: Name, script: string): Promise<string> => cluster.ssh.run(getMachineAddress(name), script);
   const boot = async (name: Name): Promise<LabHost> => {
     const host = await createStandaloneHost({ name, index: hostIndexes[name], layers, binds: [] }, labRun);
     host.powerOn();
@@ -46,14 +47,14 @@ export async function proveExporters(labRun: LabRun, { deb, suite, nodes }: LabR
   };
   const [, monitor] = await Promise.all([boot('nas'), boot('monitor')]);
   await cluster.repository.take(exporter);
-  const carrier = cluster.node('pve1');
-  const scraped = [getMachineAddress('nas'), carrier.address].map((address) => `${address}:9100`);
+  const ownNode = cluster.node('pve1');
+  const scraped = [getMachineAddress('nas'), ownNode.address].map((address) => `${address}:9100`);
   const jobs = `[{ job_name: node, static_configs: [{ targets: ${JSON.stringify(scraped)} }] }]`;
   await cp(prometheus, join(monitor.root, 'usr/local/bin/prometheus'));
   await writeFile(join(monitor.root, 'etc/prometheus.yml'), `global: { scrape_interval: 2s }\nscrape_configs: ${jobs}\n`);
   const prometheusArgs = '--config.file=/etc/prometheus.yml --storage.tsdb.path=/var/lib/prometheus';
-  await on('monitor', `systemd-run --quiet --unit=prometheus /usr/local/bin/prometheus ${prometheusArgs}`);
-  await on('monitor', `systemd-run --quiet --unit=cadvisor node -e 'require("http").createServer((_, a) => a.end("ok")).listen(9100)'`);
+  await runOn('monitor', `systemd-run --quiet --unit=prometheus /usr/local/bin/prometheus ${prometheusArgs}`);
+  await runOn('monitor', `systemd-run --quiet --unit=cadvisor node -e 'require("http").createServer((_, a) => a.end("ok")).listen(9100)'`);
 
   await installProxroll(cluster, { deb });
   const network = `${getMachineAddress('nas').replace(/\.\d+$/, '.0')}/24`;
@@ -65,7 +66,7 @@ exporters:
   node: { on: [nas, monitor, pve1], listen: ${network} }
 prometheus: http://${getMachineAddress('monitor')}:9090
 `;
-  await writeFile(join(carrier.host.root, 'etc/proxroll/config.yaml'), config);
+  await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), config);
   await runAsOperatorOrThrow(cluster, 'proxroll config check');
   for (const name of ['nas', 'monitor'] as const) await grantProxrollSshAccess(cluster, { name, address: getMachineAddress(name) });
   const planned = collapseWhitespace((await captureAsOperator(cluster, 'proxroll plan --stage exporters')).stdout);
@@ -78,22 +79,22 @@ prometheus: http://${getMachineAddress('monitor')}:9090
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
   await runAsOperator(cluster, 'proxroll report');
-  const up = JSON.parse(await on('monitor', 'curl -s "http://localhost:9090/api/v1/query?query=up"')) as UpAnswer;
+  const up = JSON.parse(await runOn('monitor', 'curl -s "http://localhost:9090/api/v1/query?query=up"')) as UpAnswer;
   const seenUp = up.data.result.flatMap(({ metric, value }) => (value[1] === '1' ? [metric.instance] : []));
-  const listens = await on('nas', "ss -H -ltnp 'sport = :9100'");
+  const listens = await runOn('nas', "ss -H -ltnp 'sport = :9100'");
   const untouched = await cluster.ssh.try(getMachineAddress('monitor'), `dpkg-query -W ${unit}`);
 
   printHeading('a second run');
-  const look = `systemctl show -p InvocationID ${unit}; stat -c %Z /etc/default/${unit}`;
-  const before = [await on('nas', look), await cluster.ssh.run(getFirstNodeAddress(cluster), look)];
-  const again = await runServiceToEnd(cluster);
-  const after = [await on('nas', look), await cluster.ssh.run(getFirstNodeAddress(cluster), look)];
+  const probe = `systemctl show -p InvocationID ${unit}; stat -c %Z /etc/default/${unit}`;
+  const before = [await runOn('nas', probe), await cluster.ssh.run(getFirstNodeAddress(cluster), probe)];
+  const secondRun = await runServiceToEnd(cluster);
+  const after = [await runOn('nas', probe), await cluster.ssh.run(getFirstNodeAddress(cluster), probe)];
 
   printHeading('its service starts before its address is there');
-  const device = (await on('nas', `ip -o -4 address show to ${getMachineAddress('nas')}`)).split(/\s+/)[1] ?? '';
+  const device = (await runOn('nas', `ip -o -4 address show to ${getMachineAddress('nas')}`)).split(/\s+/)[1] ?? '';
   const address = `${getMachineAddress('nas')}/24 dev ${device}`;
   const late = `ip address del ${address}; systemctl restart ${unit}; sleep 4; ip address add ${address}`;
-  await on('nas', `systemd-run --quiet --collect sh -c 'sleep 1; ${late}'; sleep 0.2`);
+  await runOn('nas', `systemd-run --quiet --collect sh -c 'sleep 1; ${late}'; sleep 0.2`);
   const lateMs = Date.now();
   const returned = await pollUntil('the exporter on its late address', 30_000, async () => {
     if (Date.now() - lateMs < 5_000) return undefined;
@@ -120,7 +121,7 @@ prometheus: http://${getMachineAddress('monitor')}:9090
       findMissingText(listens, new RegExp(`^LISTEN.* ${getMachineAddress('nas')}:9100 .*\n?$`)),
     ),
     createVerdict('a second run changes nothing', [
-      ...(again.phase === 'finished' ? [] : [`it is ${again.phase}`]),
+      ...(secondRun.phase === 'finished' ? [] : [`it is ${secondRun.phase}`]),
       ...(before.join() === after.join() ? [] : [`before: ${before.join(' ')}; after: ${after.join(' ')}`]),
     ]),
     createVerdict('a start before its address is there ends with a service that runs', returned === true ? [] : ['it does not listen']),

@@ -1,4 +1,4 @@
-/** The guests of the proof, one of each kind that the lab's programs can carry, and what the configuration says of them once each was refused as it must be. */
+/** This file lists one guest of each kind for the `guests` proof, with the blocker that it must cause and the policy that resolves it. */
 import { GiB, MiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 
@@ -6,13 +6,13 @@ export interface LabGuestKind {
   readonly vmid: number;
   readonly title: string;
   readonly guest: GuestSpec;
-  /** What is said against it before anything is allowed for it; missing for a guest that may go as it is. */
+  /** The blocker that proxroll must report while the guest has no policy. It is not set if the guest can move without one. */
   readonly refused?: RegExp;
-  /** Allowed for the run, by its vmid or by one of its tags; missing for one that goes by the default, `migrate`. */
+  /** The policy that is assigned by vmid or tag for the run. It is not set if the guest uses the default, `migrate`. */
   readonly policy?: { readonly by: string; readonly is: GuestPolicy };
 }
 
-/** Stands in the configuration from the beginning. */
+/** This tag and its policy are in the configuration from the start. */
 export const blockingTag = { tag: 'keep', policy: 'block' } as const;
 
 const small = { memoryBytes: 256 * MiB, cores: 1 };
@@ -91,18 +91,16 @@ export const labGuestKinds: readonly LabGuestKind[] = [
   { vmid: 305, title: 'HA: VM, stopped for the reboot', guest: vm('pve2', { ha: { state: 'started' } }), policy: byVmid('shutdown') },
 ];
 
-/** What the cluster has besides these guests. */
+/** The PCI mappings and HA rules that these guests need. */
 export const guestKindsClusterSpec: Partial<WorldSpec> = {
   mappings: { gpu: { kind: 'pci', nodes: ['pve1', 'pve2', 'pve3'] } },
   ha: { rules: [{ services: ['vm:302'], nodes: ['pve2', 'pve3'], strict: true }] },
 };
 
-/** Before anybody has looked at the guests one by one. */
 export function buildConfigWithoutPolicies(): readonly string[] {
   return ['guests:', '  by_tag:', `    ${blockingTag.tag}: ${blockingTag.policy}`];
 }
 
-/** With what is allowed for each of them. */
 export function buildConfigWithPolicies(): readonly string[] {
   const named = labGuestKinds.flatMap(({ vmid, policy }) => (policy === undefined ? [] : [{ vmid, ...policy }]));
   return [

@@ -1,4 +1,4 @@
-/** Where guests are and what happened to them, asked of the hosts and of what was written down about them, and what each planned way must come to. */
+/** This file reads where each guest is and what happened to it, and compares that with its planned evacuation method. */
 import { pluralize } from '../../src/model/text/format.ts';
 import { listCompletedMigrations } from '../verification/evidence.ts';
 import { getFirstNodeAddress } from '../operator/terminal.ts';
@@ -8,17 +8,21 @@ import type { LabCluster } from '../cluster/lab-cluster.ts';
 
 export interface ObservedGuest {
   readonly node: string;
-  /** `running`, `paused`, `stopped`, as `qm status` and `pct status` say on its node. */
+  /** The status that `qm status` or `pct status` reports: `running`, `paused` or `stopped`. */
   readonly status: string;
-  /** Seconds since it was started; zero when it does not run. */
+  /** The number of seconds since the guest started, or zero if it is not running. */
   readonly uptimeS: number;
-  /** Nodes it moved to since the run began, in their order. */
+  /** The nodes that the guest has moved to since the run started, in order. */
   readonly movedTo: readonly string[];
-  /** How often it went down since then. */
+  /** The number of times that the guest has gone down since the run started. */
   readonly downs: number;
 }
 
-/** @param fromMs when the run was started */
+/**
+ * Returns the state of each guest by vmid.
+ *
+ * @param fromMs The start time of the run.
+ */
 export async function observeGuests(cluster: LabCluster, world: World, fromMs: number): Promise<ReadonlyMap<number, ObservedGuest>> {
   const list = JSON.parse(await cluster.ssh.run(getFirstNodeAddress(cluster), 'cat /etc/pve/.vmlist')) as {
     readonly ids: Readonly<Record<string, { readonly node: string; readonly type: 'qemu' | 'lxc' }>>;
@@ -45,7 +49,7 @@ export async function observeGuests(cluster: LabCluster, world: World, fromMs: n
   return new Map(perNode.flat());
 }
 
-/** In words that are the same in every run: not the node it was on meanwhile. */
+/** Describes what happened to a guest. The temporary node is left out, so that the text is the same in every run. */
 export function describeObservedGuest({ node, status, movedTo, downs }: ObservedGuest, home: string): string {
   const [away] = movedTo;
   const where =
@@ -57,7 +61,7 @@ export function describeObservedGuest({ node, status, movedTo, downs }: Observed
   return `${where}; ${downs === 0 ? 'never went down' : `went down ${pluralize(downs, 'time')}`}; ${status}`;
 }
 
-/** How often a guest moves and goes down on each way, there and back. */
+/** How often a guest moves and goes down with each evacuation method, including its return. */
 const expectedEffects: Readonly<
   Record<Exclude<EvacuationMethod, 'block'>, { readonly moves: number; readonly downs: (kind: 'qemu' | 'lxc') => number }>
 > = {
@@ -73,13 +77,17 @@ const expectedEffects: Readonly<
 };
 
 export interface PlannedEvacuation {
-  /** Missing for a guest that does not run. */
+  /** The evacuation method, or `undefined` if the guest is not running. */
   readonly way: EvacuationMethod | undefined;
-  /** Where it goes first, as far as the plan names it. */
+  /** The guest's first target node, if the plan names one. */
   readonly to: string | undefined;
 }
 
-/** @param sinceS seconds since the run was started @returns what differs from the plan */
+/**
+ * Returns a message for each difference between the plan and what happened.
+ *
+ * @param sinceS The number of seconds since the run started.
+ */
 export function listDeviationsFromPlan(
   seen: ObservedGuest | undefined,
   planned: PlannedEvacuation,
@@ -88,20 +96,20 @@ export function listDeviationsFromPlan(
 ): readonly string[] {
   if (seen === undefined) return ['it is gone'];
   if (planned.way === 'block') return ['the plan blocks it'];
-  const fate = planned.way === undefined ? { moves: 0, downs: () => 0 } : expectedEffects[planned.way];
-  const downs = fate.downs(was.kind);
+  const expected = planned.way === undefined ? { moves: 0, downs: () => 0 } : expectedEffects[planned.way];
+  const downs = expected.downs(was.kind);
   return [
     ...(seen.node === was.home ? [] : [`it is on ${seen.node}, not on ${was.home}`]),
     ...(seen.status === was.status ? [] : [`it is ${seen.status}, and was ${was.status}`]),
-    ...(seen.movedTo.length === fate.moves
+    ...(seen.movedTo.length === expected.moves
       ? []
       : [`it moved to ${seen.movedTo.join(', ') || 'no other node'}, planned as ${planned.way ?? 'nothing'}`]),
     ...(seen.downs === downs ? [] : [`it went down ${seen.downs} times, not ${downs}`]),
-    // A move begins a new process on the target, so only of those that stayed does it tell whether they went down.
+    // A migration starts a new process on the target, so uptime only shows downtime for guests that did not move.
     ...(was.status === 'stopped' || seen.movedTo.length > 0 || seen.uptimeS >= sinceS === (downs === 0)
       ? []
       : [`it is up for ${seen.uptimeS} s, ${sinceS} s after the start`]),
-    // The HA manager chooses by itself.
+    // The HA manager chooses the target node by itself.
     ...(planned.way === 'ha-manager' || planned.to === undefined || planned.to === seen.movedTo[0]
       ? []
       : [`it went to ${seen.movedTo[0] ?? 'no other node'}, and the plan said ${planned.to}`]),

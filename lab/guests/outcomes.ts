@@ -1,16 +1,16 @@
-/** What became of each kind of guest. */
+/** This file defines the recorded outcome for each kind of guest. */
 import { z } from 'zod';
 import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   guest: z.string(),
-  /** What proxroll said against it while nothing was allowed for it; empty when nothing. */
+  /** The blocker that proxroll reported while the guest had no policy, or an empty string. */
   refused: z.string(),
-  /** The policy that it had in the run, and what it came from. */
+  /** The guest's policy during the run, and how it was assigned. */
   policy: z.string(),
-  /** The way in the plan; empty for one that does not run. */
+  /** The planned evacuation method, or an empty string if the guest is not running. */
   planned: z.string(),
-  /** What the hosts say it did. */
+  /** What happened to the guest according to the hosts. */
   seen: z.string(),
 });
 

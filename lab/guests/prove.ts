@@ -1,6 +1,7 @@
 /**
- * The proof `guests`: one guest of each kind on three booted nodes that all must reboot. First nothing is allowed for those that cannot
- * move, and proxroll must name each and touch nothing; then each gets its policy, and what became of it is held against the plan.
+ * The `guests` proof puts one guest of each kind on three nodes that all need a reboot. At first the guests that cannot move
+ * have no policy, so proxroll must name each of them and change nothing. Then each gets a policy, and what happens to it is
+ * compared with the plan.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,8 +32,9 @@ import type { Suite } from '../suite.ts';
 import type { Verdict } from '../verification/verdict.ts';
 
 /**
- * @param record whether what is seen takes the place of what was recorded, instead of being held against it
- * @returns every obligation with whether it held
+ * Runs the proof.
+ *
+ * @param record Whether to overwrite `outcomes.json` instead of comparing with it.
  */
 export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, record: boolean): Promise<readonly Verdict[]> {
   printHeading(`guests, ${suite}`);
@@ -118,19 +120,19 @@ async function writeConfig(cluster: LabCluster, lines: readonly string[]): Promi
   await runAsOperatorOrThrow(cluster, 'cat /etc/proxroll/config.yaml; proxroll config check');
 }
 
-/** What `proxroll check` has against each guest, by vmid. */
+/** Returns the blocker that `proxroll check` reports for each guest, by vmid. */
 async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<number, string>> {
   await runAsOperator(cluster, 'proxroll check');
   const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll check --json', 60_000);
   const { findings } = JSON.parse(stdout) as { readonly findings: readonly Finding[] };
-  const against = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
+  const blockers = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
   return new Map(
     labGuestKinds.flatMap(({ vmid }) => {
-      const finding = against.find(({ subject, what }) =>
+      const finding = blockers.find(({ subject, what }) =>
         new RegExp(`^(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(subject) ? what : subject),
       );
       const text = finding === undefined ? '' : `${finding.what}${finding.seen === '' ? '' : `: ${finding.seen}`}`;
-      // Its name stands at the head of the row.
+      // The guest's name is removed because the row already starts with it.
       return text === ''
         ? []
         : [[vmid, text.replace(/^(vm|ct) \d+ \(g\d+\) (on pve\d )?/, '').replace(/; its policy is migrate$/, '')] as const];
@@ -138,10 +140,10 @@ async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<numbe
   );
 }
 
-function verifyGuestBlocker({ title, refused: must }: LabGuestKind, said: string): Verdict {
-  const held = must === undefined ? said === '' : must.test(said);
-  const obligation = must === undefined ? 'nothing is said against it' : `it keeps its node up: ${must.source}`;
-  return createVerdict(`${title}: ${obligation}`, held ? [] : [said === '' ? 'nothing was said' : said]);
+function verifyGuestBlocker({ title, refused: expected }: LabGuestKind, blocker: string): Verdict {
+  const held = expected === undefined ? blocker === '' : expected.test(blocker);
+  const obligation = expected === undefined ? 'nothing is said against it' : `it keeps its node up: ${expected.source}`;
+  return createVerdict(`${title}: ${obligation}`, held ? [] : [blocker === '' ? 'nothing was said' : blocker]);
 }
 
 function findPlannedEvacuation(vmid: number, plan: Plan): PlannedEvacuation {
@@ -152,7 +154,7 @@ function findPlannedEvacuation(vmid: number, plan: Plan): PlannedEvacuation {
   };
 }
 
-/** What was asked of the HA manager for a guest must be asked of it again. */
+/** Verifies that every HA resource has the same requested state as before the run. */
 async function verifyHaStatesRestored(cluster: LabCluster): Promise<Verdict> {
   const answer = await cluster.ssh.run(getFirstNodeAddress(cluster), 'pvesh get /cluster/ha/resources --output-format json', 60_000);
   const resources = JSON.parse(answer) as readonly { readonly sid: string; readonly state: string }[];

@@ -1,4 +1,7 @@
-/** The keys of a cluster: ssh of root and hosts in the places Proxmox VE has them, corosync's own, and the lab's. */
+/**
+ * This file creates a cluster's keys: the ssh keys of root and the hosts in the places where Proxmox VE keeps them, the
+ * corosync key, and the lab's own ssh key.
+ */
 import { randomBytes } from 'node:crypto';
 import { appendFile, chmod, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +13,7 @@ export interface HostIdentity {
   readonly root: string;
 }
 
-/** Gives every host its keys. Root's is RSA and its authorized_keys a link into /etc/pve, as on a node of a cluster. */
+/** Creates the ssh keys of all nodes. As in a real cluster, root has an RSA key and its authorized_keys file is a link into /etc/pve. */
 export async function installClusterSshKeys(hosts: readonly HostIdentity[], shared: string, labFolder: string): Promise<void> {
   await generateSshKey('ed25519', join(labFolder, 'lab_key'), 'lab');
   await Promise.all(hosts.map((host) => installNodeKeys(host)));
@@ -34,7 +37,7 @@ export async function installClusterSshKeys(hosts: readonly HostIdentity[], shar
   await chmod(priv, 0o700);
 }
 
-/** Gives a host that is no node its own keys, and lets the lab in. Call it when the lab has its key. */
+/** Creates the host keys of a machine outside the cluster and lets the lab log in. Call this after `installClusterSshKeys`. */
 export async function authorizeLabSshKey(host: HostIdentity, labFolder: string): Promise<void> {
   await generateHostKeys(host);
   await mkdir(join(host.root, 'root/.ssh'), { recursive: true, mode: 0o700 });
@@ -42,7 +45,7 @@ export async function authorizeLabSshKey(host: HostIdentity, labFolder: string):
   await appendFile(join(labFolder, 'known_hosts'), await formatKnownHostsLines(host));
 }
 
-/** corosync's key, the same on all nodes. */
+/** All nodes share the returned key. */
 export function generateCorosyncKey(): Buffer {
   return randomBytes(256);
 }
@@ -64,12 +67,12 @@ async function generateHostKeys(host: HostIdentity): Promise<void> {
 }
 
 async function generateSshKey(type: (typeof keyTypes)[number], path: string, comment: string): Promise<void> {
-  // Shorter than Proxmox VE's 4096 bits, which take seconds; the type is what matters.
+  // Proxmox VE uses 4096 bits, which take seconds to generate. Only the key type matters here.
   const size = type === 'rsa' ? ['-b', '2048'] : [];
   await run(['ssh-keygen', '-q', '-t', type, ...size, '-N', '', '-C', comment, '-f', path]);
 }
 
-/** Of its `known_hosts`. */
+/** Returns the host's lines for the lab's own `known_hosts` file. */
 async function formatKnownHostsLines(host: HostIdentity): Promise<string> {
   const keys = await Promise.all(keyTypes.map((type) => readPublicHostKey(host, type)));
   return keys.map((key) => `${host.name},${host.address} ${key}\n`).join('');

@@ -1,6 +1,6 @@
 /**
- * One booted host and the loop that boots it again when it asks for it. A class, because it holds a running machine open.
- * Faults are asked for here: plug, link, freeze, coming back late or never.
+ * This file runs one host in systemd-nspawn and boots it again whenever it reboots. It can also cut the host's power or link,
+ * freeze it, and delay or prevent its return from a reboot.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdir, open, rm, writeFile } from 'node:fs/promises';
@@ -14,14 +14,14 @@ import type { LabTools } from '../tools.ts';
 
 export interface LabHostOptions {
   readonly name: string;
-  /** From 1; fixes address and hardware address. */
+  /** The host's number, starting at 1. It determines the IP and MAC addresses. */
   readonly index: number;
-  /** Lower layers of its root file system, the uppermost first. */
+  /** The lower overlay layers of the root file system, from top to bottom. */
   readonly layers: readonly string[];
-  /** Shared folders: path outside, path on the host. Order counts: a mount point comes before what is mounted in it. */
+  /** The folders to bind-mount into the host. A mount point must be listed before anything that is mounted inside it. */
   readonly binds: readonly (readonly [outside: string, onHost: string])[];
   readonly secondLink?: true;
-  /** How large its disk is; as large as the machine's when missing. */
+  /** The size of the host's disk. By default the host shares the disk of the lab's machine. */
   readonly diskMiB?: number;
 }
 
@@ -33,10 +33,13 @@ export type HostEvent =
   | { readonly type: 'went-down'; readonly host: string; readonly how: 'reboot' | 'power-off' | 'cut-short' };
 
 export class LabHost {
-  /** Read at each reboot: a fault changes it while the host runs. */
+  /** This is read at each reboot, so a proof can change it while the host is running. */
   returns: RebootBehavior;
   readonly root: string;
-  /** New for every boot: in one that was killed before, the kernel goes on killing what systemd starts. */
+  /**
+   * Each boot gets a new cgroup, because in a cgroup that was killed before, the kernel keeps killing the processes that
+   * systemd starts.
+   */
   #cgroup = '';
   #boots = 0;
   #kept = 0;
@@ -64,12 +67,12 @@ export class LabHost {
     return this.#loop !== undefined;
   }
 
-  /** Whether it has power: from the moment the plug is pulled it has none, before anything on it has ended. */
+  /** Whether the host has power. This turns false as soon as the power is cut, before any of its processes have exited. */
   get isPlugged(): boolean {
     return this.#plugged;
   }
 
-  /** Mounts its file systems. Until it is powered on, `root` can be written to. */
+  /** Mounts the host's file systems. Files can be written below `root` before the host is powered on. */
   async prepare(): Promise<void> {
     const { diskMiB } = this.plan;
     if (diskMiB !== undefined) {
@@ -79,14 +82,14 @@ export class LabHost {
     await this.#mount();
   }
 
-  /** What is on its disk at this moment, also while it runs. @returns what `goBackTo` takes */
+  /** Copies the current contents of the disk, even while the host is running. Pass the returned path to `goBackTo`. */
   keepDisk(): string {
     const kept = join(this.#own, `kept-${++this.#kept}`);
     execFileSync('cp', ['-a', join(this.#disk, 'upper'), kept]);
     return kept;
   }
 
-  /** While it is off. */
+  /** Restores a copy made by `keepDisk`. The host must be off. */
   async goBackTo(kept: string): Promise<void> {
     await run(['umount', this.root]);
     for (const folder of ['upper', 'work']) await rm(join(this.#disk, folder), { recursive: true });
@@ -102,7 +105,11 @@ export class LabHost {
     await run(['mount', '-t', 'overlay', '-o', layers, 'overlay', this.root]);
   }
 
-  /** Powers it on and returns at once. @throws Error when the host is on */
+  /**
+   * Powers the host on without waiting for it to boot.
+   *
+   * @throws Error if the host is already on.
+   */
   powerOn(): void {
     if (this.#loop !== undefined) throw new Error(`${this.name} is on`);
     this.#plugged = true;
@@ -116,25 +123,29 @@ export class LabHost {
       });
   }
 
-  /** Resolves when the host is off and stays off. @throws what kept it from booting */
+  /**
+   * Resolves when the host is off and will stay off.
+   *
+   * @throws The error that prevented the host from booting, if there was one.
+   */
   async off(): Promise<void> {
     await this.#loop;
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Everything on it ends at once, as without power. SIGKILL to nspawn alone would leave the host running. */
+  /** Kills all of the host's processes at once, like a power cut. Sending SIGKILL only to nspawn would leave the host running. */
   async pullPlug(): Promise<void> {
     this.#plugged = false;
     await writeFile(join(this.#cgroup, 'cgroup.kill'), '1');
     await this.off();
   }
 
-  /** A hung host: nothing on it moves, while ping and TCP connect still answer. */
+  /** Freezes or thaws all of the host's processes. A frozen host still answers ping and accepts TCP connections. */
   async freeze(frozen: boolean): Promise<void> {
     await writeFile(join(this.#cgroup, 'cgroup.freeze'), frozen ? '1' : '0');
   }
 
-  /** Cuts or heals its link at the switch; a cut stays over the next boot. */
+  /** Cuts or restores the host's link at the switch. A cut link stays cut across reboots. */
   async link(up: boolean): Promise<void> {
     this.#linkUp = up;
     await setLinkState(this.name, up);
@@ -164,8 +175,8 @@ export class LabHost {
 
   async #boot(): Promise<'reboot' | 'power-off' | 'cut-short'> {
     const nspawn = ['systemd-nspawn', '--boot', `--directory=${this.root}`, `--machine=${this.name}`, '--register=no', '--keep-unit'];
-    const apart = ['--resolv-conf=off', '--timezone=off', '--link-journal=no', '--console=pipe', '--quiet'];
-    const rights = ['--capability=CAP_NET_ADMIN,CAP_IPC_LOCK,CAP_SYS_RESOURCE'];
+    const isolation = ['--resolv-conf=off', '--timezone=off', '--link-journal=no', '--console=pipe', '--quiet'];
+    const capabilities = ['--capability=CAP_NET_ADMIN,CAP_IPC_LOCK,CAP_SYS_RESOURCE'];
     const binds = this.plan.binds.map(([outside, onHost]) => `--bind=${outside}:${onHost}`);
     const script = fileURLToPath(new URL('boot.sh', import.meta.url));
     const env = {
@@ -174,13 +185,13 @@ export class LabHost {
       SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1',
       SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network',
     };
-    const argv = [script, this.name, this.#cgroup, ...nspawn, ...apart, ...rights, ...binds];
-    const screen = await open(join(this.#own, 'console.log'), 'a');
+    const argv = [script, this.name, this.#cgroup, ...nspawn, ...isolation, ...capabilities, ...binds];
+    const outputFile = await open(join(this.#own, 'console.log'), 'a');
     return new Promise((resolve, reject) => {
-      const child = spawn('sh', argv, { env, stdio: ['ignore', screen.fd, screen.fd] });
+      const child = spawn('sh', argv, { env, stdio: ['ignore', outputFile.fd, outputFile.fd] });
       child.once('error', reject);
       child.once('exit', (code) => {
-        void screen.close();
+        void outputFile.close();
         resolve(code === 133 ? 'reboot' : code === 0 ? 'power-off' : 'cut-short');
       });
     });

@@ -1,18 +1,22 @@
 /**
- * The switch: a bridge in the lab's own network namespace, and one veth pair and namespace per host. No address of it is
- * visible outside, so every run uses the same subnet.
+ * The lab's switch is a bridge in its own network namespace, with one veth pair and one namespace per host. None of its
+ * addresses is visible from outside, so every run can use the same subnet.
  */
 import { tryCommand, run } from '../command.ts';
 
 const subnet = '10.99.0';
 const bridge = 'switch';
-/** Carries nothing but the second link of corosync. */
+/** The second switch carries only corosync's second link. */
 const second = { subnet: '10.99.1', bridge: 'switch2' } as const;
 
-/** The lab's own address: package repository and the place ssh comes from. */
+/** The lab serves its package repository from this address and makes its ssh connections from it. */
 export const switchAddress = `${subnet}.1`;
 
-/** @param index from 1, as in pve1 */
+/**
+ * Returns a host's IP address.
+ *
+ * @param index The host's number, which is 1 for pve1.
+ */
 export function getHostAddress(index: number): string {
   return `${subnet}.${10 + index}`;
 }
@@ -21,7 +25,11 @@ export function getSecondLinkAddress(index: number): string {
   return `${second.subnet}.${10 + index}`;
 }
 
-/** By which switches know a host. @param link 0, or 1 for its second one */
+/**
+ * Returns the MAC address of a host's network interface.
+ *
+ * @param link 0 for the first link, or 1 for the second.
+ */
 export function getMacAddress(index: number, link = 0): string {
   return `02:00:00:99:0${link}:${(10 + index).toString(16).padStart(2, '0')}`;
 }
@@ -31,7 +39,11 @@ export async function createSecondSwitch(): Promise<void> {
   await ip('link', 'set', second.bridge, 'up');
 }
 
-/** A further machine at the switch. @param index from 1 @returns its address */
+/**
+ * Adds an IP address to the switch, so that the lab can act as another machine, and returns it.
+ *
+ * @param index The machine's number, starting at 1.
+ */
 export async function addSwitchAddress(index: number): Promise<string> {
   const address = `${subnet}.${200 + index}`;
   await ip('address', 'add', `${address}/24`, 'dev', bridge);
@@ -46,8 +58,8 @@ export async function createSwitch(): Promise<void> {
 }
 
 /**
- * Plugs a host in, with a new namespace and link: a kept one would carry bridges and rules over a reboot. The hardware address
- * stays the same, or the others' neighbour tables are wrong for half a minute.
+ * Connects a host with a new namespace and link, because a reused namespace would keep its bridges and firewall rules across a
+ * reboot. The MAC address stays the same, or the other hosts' neighbour tables would be wrong for half a minute.
  */
 export async function connectHostToSwitch(host: string, index: number, linkUp: boolean, hasSecondLink = false): Promise<void> {
   await disconnectHost(host);
@@ -67,13 +79,13 @@ async function createVethPair(host: string, index: number, link: 0 | 1, address:
   await ip('link', 'set', side, 'up');
 }
 
-/** Cuts a host off at the switch, or heals the link. */
+/** Cuts or restores a host's link at the switch. */
 export async function setLinkState(host: string, up: boolean, link: 0 | 1 = 0): Promise<void> {
   await ip('link', 'set', getSwitchPortName(host, link), up ? 'up' : 'down');
 }
 
 async function disconnectHost(host: string): Promise<void> {
-  // Both may be missing: at the first boot, and when the kernel removed the pair with the host's namespace.
+  // Failures are ignored, because nothing exists before the first boot and the kernel may have removed the pair with the namespace.
   for (const link of [0, 1] as const) await tryCommand(['ip', 'link', 'delete', getSwitchPortName(host, link)]);
   await tryCommand(['ip', 'netns', 'delete', host]);
 }

@@ -1,6 +1,6 @@
 /**
- * What makes Debian a node of the lab, or the inside of a guest, as one overlay layer between the base system and the hosts of a run: its
- * packages installed by dpkg, the lab's own files, services enabled. Made anew in each run (about 3 s), so it is never stale.
+ * This file builds the overlay layer that turns the Debian base system into a node or guest: it installs packages, copies the
+ * lab's files and enables services. The layer is rebuilt for each run, which takes about 3 s, so it is never stale.
  */
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -24,17 +24,17 @@ const enabledUnits = [
 
 export interface OverlayLayerOptions {
   readonly name: string;
-  /** Installed by dpkg. */
+  /** The paths of the .deb files to install with dpkg. */
   readonly archives: readonly string[];
-  /** The package that somebody asked for; the others came with it. */
+  /** The package to mark as manually installed. */
   readonly chosen: string;
   readonly masked: readonly string[];
   readonly enabled: readonly string[];
-  /** Programs of the base system that the lab answers for. */
+  /** The programs of the base system that the lab replaces with stubs. */
   readonly standIns: readonly string[];
 }
 
-/** @returns the folder of the layer, to stand above `base` */
+/** Returns the folder of a layer that turns `base` into a Proxmox VE node. */
 export async function buildNodeLayer(
   labRun: LabRun,
   base: string,
@@ -52,7 +52,7 @@ export async function buildNodeLayer(
   return buildOverlayLayer(labRun, base, repository, plan);
 }
 
-/** @returns the folder of the layer, to stand above `base` */
+/** Returns the folder of a new layer to mount on top of `base`. */
 export async function buildOverlayLayer(
   labRun: LabRun,
   base: string,
@@ -64,24 +64,24 @@ export async function buildOverlayLayer(
   for (const folder of [upper, work, root]) await mkdir(folder, { recursive: true });
   await run(['mount', '-t', 'overlay', '-o', `lowerdir=${base},upperdir=${upper},workdir=${work}`, 'overlay', root]);
   await run(['mount', '-t', 'proc', 'proc', join(root, 'proc')]);
-  const inRoot = (...argv: readonly string[]) => run(['chroot', root, ...argv], { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } });
+  const runInChroot = (...argv: readonly string[]) => run(['chroot', root, ...argv], { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } });
 
   await cp(fileURLToPath(new URL('../files', import.meta.url)), root, { recursive: true, verbatimSymlinks: true });
-  await inRoot('chown', '-R', 'root:root', '/usr/local/lib/proxroll-lab', '/etc/ssh/sshd_config.d', '/etc/systemd/system');
-  for (const program of plan.standIns) await installStubProgram(inRoot, program);
+  await runInChroot('chown', '-R', 'root:root', '/usr/local/lib/proxroll-lab', '/etc/ssh/sshd_config.d', '/etc/systemd/system');
+  for (const program of plan.standIns) await installStubProgram(runInChroot, program);
   if (repository.suite === 'bookworm') await exposeBootIdToSandbox(root);
   const folder = join(root, 'tmp/v1');
   await mkdir(folder);
   for (const archive of plan.archives) await cp(archive, join(folder, basename(archive)));
-  await inRoot('sh', '-c', 'dpkg --force-unsafe-io --install /tmp/v1/*.deb && rm -r /tmp/v1');
-  await inRoot('apt-mark', 'manual', plan.chosen);
-  await inRoot('systemctl', 'mask', ...plan.masked);
-  await inRoot('systemctl', 'enable', ...plan.enabled);
+  await runInChroot('sh', '-c', 'dpkg --force-unsafe-io --install /tmp/v1/*.deb && rm -r /tmp/v1');
+  await runInChroot('apt-mark', 'manual', plan.chosen);
+  await runInChroot('systemctl', 'mask', ...plan.masked);
+  await runInChroot('systemctl', 'enable', ...plan.enabled);
 
-  // The mirror the base came from is not reachable from hosts, and must not be tried.
-  await inRoot('sh', '-c', 'rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*');
+  // The hosts cannot reach the mirror that the base system came from, so apt must not try it.
+  await runInChroot('sh', '-c', 'rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*');
   await writeFile(join(root, repository.sources.path), repository.sources.text);
-  await inRoot(
+  await runInChroot(
     'sh',
     '-c',
     'rm -f /etc/ssh/ssh_host_* /etc/corosync/corosync.conf && : >/etc/machine-id && mkdir -p /var/log/journal /var/log/proxroll-lab /etc/pve',
@@ -91,16 +91,17 @@ export async function buildOverlayLayer(
   return upper;
 }
 
-/** In place of the real path, not in front of it: what names the path must meet it too. */
-async function installStubProgram(inRoot: (...argv: readonly string[]) => Promise<string>, program: string): Promise<void> {
+/** Replaces the program at its real path instead of shadowing it in PATH, so that callers that use the full path get the stub too. */
+async function installStubProgram(runInChroot: (...argv: readonly string[]) => Promise<string>, program: string): Promise<void> {
   const path = `/usr/bin/${program}`;
-  await inRoot('dpkg-divert', '--quiet', '--local', '--rename', '--divert', `${path}.real`, '--add', path);
-  await inRoot('ln', '-s', `/usr/local/lib/proxroll-lab/${program}`, path);
+  await runInChroot('dpkg-divert', '--quiet', '--local', '--rename', '--divert', `${path}.real`, '--add', path);
+  await runInChroot('ln', '-s', `/usr/local/lib/proxroll-lab/${program}`, path);
 }
 
 /**
- * systemd-nspawn gives a host its boot id by a mount over the file. The sandbox of systemd 252 (ProtectKernelTunables=) uncovers the
- * machine's own below it, which never changes; 257 does not. Real nodes have no such mount.
+ * systemd-nspawn gives a host its boot id by mounting a file over the kernel's. In systemd 252, but not in 257,
+ * ProtectKernelTunables= hides that mount and exposes the boot id of the lab's machine, which never changes. Real nodes have no
+ * such mount.
  */
 async function exposeBootIdToSandbox(root: string): Promise<void> {
   for (const unit of ['proxroll', 'proxroll-metrics']) {

@@ -1,4 +1,4 @@
-/** The lab's own way onto its hosts: ssh from the switch, with a key that only the lab has. */
+/** The lab connects to its hosts over ssh from the switch's address, with a key that only the lab has. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,10 +7,10 @@ import type { CommandCaller } from '../cluster/command-socket.ts';
 import type { CommandOutcome } from '../command.ts';
 
 export class LabSsh {
-  /** @param folder holds `lab_key` and `known_hosts` (names and addresses of all hosts) */
+  /** @param folder The folder that contains `lab_key` and a `known_hosts` file with all hosts. */
   constructor(private readonly folder: string) {}
 
-  /** Arguments for `ssh`, up to and without the command. Over the connection that is there already: a new one costs both ends more than most commands. */
+  /** Returns the arguments for `ssh`, without the command. Connections are shared, because opening one costs more than most commands. */
   argv(address: string): readonly string[] {
     const options = {
       BatchMode: 'yes',
@@ -30,19 +30,19 @@ export class LabSsh {
     return ['-F', 'none', ...Object.entries(options).flatMap(([key, value]) => ['-o', `${key}=${value}`]), `root@${address}`];
   }
 
-  /** Runs a shell line as root. Exit code 255 is ssh's own, or the command's. */
+  /** Runs a shell command as root. Exit code 255 can come from ssh or from the command. */
   async try(address: string, script: string, timeoutMs = 120_000): Promise<CommandOutcome> {
     return tryCommand(['ssh', ...this.argv(address), '--', script], { timeoutMs });
   }
 
-  /** Runs a shell line as root for somebody who hears it as it speaks. @returns its exit code */
+  /** Runs a shell command as root, streams its output to the caller, and returns its exit code. */
   async hand(address: string, script: string, { stdin, killed, print }: CommandCaller): Promise<number> {
     const child = spawn('ssh', [...this.argv(address), '--', script], {
       stdio: 'pipe',
       signal: killed,
       env: { ...process.env, LC_ALL: 'C' },
     });
-    // It may end without having read its input.
+    // The command may exit without reading its input.
     child.stdin.on('error', () => undefined);
     child.stdin.end(stdin);
     const ended = new Promise<number>((resolve) => {
@@ -56,14 +56,18 @@ export class LabSsh {
     return ended;
   }
 
-  /** Runs a shell line that must succeed. @returns its stdout @throws Error with what it printed */
+  /**
+   * Runs a shell command as root and returns its stdout.
+   *
+   * @throws Error with the command's output if it fails.
+   */
   async run(address: string, script: string, timeoutMs = 120_000): Promise<string> {
     const outcome = await this.try(address, script, timeoutMs);
     if (outcome.exitCode === 0) return outcome.stdout;
     throw new Error(`on ${address}: ${script}\nexit code ${outcome.exitCode}\n${outcome.stdout}${outcome.stderr}`);
   }
 
-  /** @returns once the host has booted, with all of its services or without some of them */
+  /** Waits until the host has booted, even if some of its services have failed. */
   async booted(name: string, address: string): Promise<void> {
     await pollUntil(`an answer from ${name}`, 300_000, async () =>
       (await this.try(address, '/usr/bin/systemctl is-system-running --wait')).exitCode === 255 ? undefined : true,
@@ -71,13 +75,17 @@ export class LabSsh {
   }
 }
 
-/** Asks until the answer is there. @throws Error with `what` when the deadline is over */
-export async function pollUntil<T>(what: string, deadlineMs: number, ask: () => Promise<T | undefined>, everyMs = 100): Promise<T> {
+/**
+ * Calls `poll` until it returns a value.
+ *
+ * @throws Error that names `what` if the timeout expires.
+ */
+export async function pollUntil<T>(what: string, deadlineMs: number, poll: () => Promise<T | undefined>, intervalMs = 100): Promise<T> {
   const end = Date.now() + deadlineMs;
   for (;;) {
-    const answer = await ask();
+    const answer = await poll();
     if (answer !== undefined) return answer;
     if (Date.now() > end) throw new Error(`not within ${deadlineMs / 1000} s: ${what}`);
-    await delay(everyMs);
+    await delay(intervalMs);
   }
 }

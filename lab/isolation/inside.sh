@@ -1,5 +1,5 @@
 #!/bin/sh
-# The first process inside the lab's namespaces: mounts what hosts need without leaving a folder on the machine, then becomes the lab.
+# This is the first process in the lab's namespaces. It mounts what the hosts need without touching the machine, then starts the lab.
 # Usage: inside.sh RUN COMMAND...
 set -eu
 mount -t tmpfs -o mode=755 tmpfs /run

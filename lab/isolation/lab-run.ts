@@ -1,6 +1,6 @@
 /**
- * What one run of the lab leaves on the machine while it lives: a folder and a cgroup, both named by the run. Mounts, network
- * namespaces, veths and processes live in namespaces of the run's own (`namespaces.ts`) and end with its first process.
+ * While a lab runs, it has one folder and one cgroup on the machine, both named after the run. Its mounts, network devices and
+ * processes are in private namespaces (see `namespaces.ts`) and disappear when its first process exits.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
@@ -14,11 +14,11 @@ const prefix = 'proxroll-lab-';
 export interface LabRun {
   readonly name: string;
   readonly folder: string;
-  /** As the machine sees it; inside, the same tree is mounted on /sys/fs/cgroup. */
+  /** The path of the run's cgroup. Inside the namespaces, the same tree is mounted on /sys/fs/cgroup. */
   readonly cgroup: string;
 }
 
-/** Which process a run belongs to. The start time tells it from a later process with the same id. */
+/** The process that owns a run. The start time distinguishes it from a later process with the same pid. */
 interface Owner {
   readonly pid: number;
   readonly startTime: string;
@@ -26,7 +26,7 @@ interface Owner {
 
 export async function createLabRun(): Promise<LabRun> {
   const run = describeLabRun(`${prefix}${randomBytes(3).toString('hex')}`, await findCgroupMount());
-  // Complete before it has its name: a run without an owner is an abandoned one.
+  // The folder gets its final name only after owner.json exists, because a run without an owner counts as abandoned.
   const unnamed = join(parent, `.${run.name}`);
   await mkdir(unnamed, { mode: 0o755 });
   await writeFile(join(unnamed, 'owner.json'), JSON.stringify({ pid: process.pid, startTime: await readProcessStartTime(process.pid) }));
@@ -35,15 +35,16 @@ export async function createLabRun(): Promise<LabRun> {
   return run;
 }
 
-/** What all its processes together had of the machine's cores, in milliseconds. */
+/** Returns the total CPU time that the run's processes have used. */
 export async function readCpuTimeMs({ cgroup }: LabRun): Promise<number> {
   const [, microseconds = ''] = /^usage_usec (\d+)$/m.exec(await readFile(join(cgroup, 'cpu.stat'), 'utf8')) ?? [];
   return Number(microseconds) / 1_000;
 }
 
 /**
- * Ends what is left of a run and removes its folder and cgroup. Works on a living, dead or half-removed run.
- * @throws Error naming what could not be removed
+ * Kills the run's remaining processes and removes its folder and cgroup. The run may be active, dead or partly removed.
+ *
+ * @throws Error that names what could not be removed.
  */
 export async function removeLabRun(run: LabRun): Promise<void> {
   if (await exists(run.cgroup)) {
@@ -56,7 +57,7 @@ export async function removeLabRun(run: LabRun): Promise<void> {
   await rm(run.folder, { recursive: true, force: true });
 }
 
-/** Runs whose owner is alive. */
+/** Returns the runs whose owner process is still alive. */
 export async function listActiveLabRuns(): Promise<readonly (LabRun & { readonly pid: number })[]> {
   const living = [];
   for (const run of await listLabRuns()) {
@@ -66,7 +67,7 @@ export async function listActiveLabRuns(): Promise<readonly (LabRun & { readonly
   return living;
 }
 
-/** Runs whose owner is gone: what a killed lab left. */
+/** Returns the runs whose owner process is gone, which is what a killed lab leaves behind. */
 export async function listAbandonedLabRuns(): Promise<readonly LabRun[]> {
   const living = new Set((await listActiveLabRuns()).map((run) => run.name));
   return (await listLabRuns()).filter((run) => !living.has(run.name));
@@ -95,7 +96,7 @@ async function isAlive(owner: Owner): Promise<boolean> {
   return (await readProcessStartTime(owner.pid)) === owner.startTime;
 }
 
-/** Field 22 of /proc/PID/stat; empty when there is no such process. */
+/** Returns field 22 of /proc/PID/stat, or an empty string if the process does not exist. */
 async function readProcessStartTime(pid: number): Promise<string> {
   const path = `/proc/${pid}/stat`;
   if (!(await exists(path))) return '';
@@ -103,7 +104,7 @@ async function readProcessStartTime(pid: number): Promise<string> {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
 }
 
-/** Where cgroup version 2 is mounted: `/sys/fs/cgroup`, or `/sys/fs/cgroup/unified` on a hybrid machine. */
+/** Returns the mount point of cgroup version 2: `/sys/fs/cgroup`, or `/sys/fs/cgroup/unified` on a hybrid machine. */
 async function findCgroupMount(): Promise<string> {
   for (const line of (await readFile('/proc/self/mountinfo', 'utf8')).split('\n')) {
     const [before, after] = line.split(' - ');

@@ -1,6 +1,6 @@
 /**
- * The lab runs inside mount, network and process namespaces of its own. Its network namespace is the switch the hosts hang on, so
- * nothing in it reaches beyond this machine, and when its first process ends the kernel ends all hosts, mounts and links.
+ * The lab runs inside its own mount, network and process namespaces. The network namespace contains the hosts' switch, so no
+ * traffic leaves this machine. When the first process exits, the kernel removes all hosts, mounts and links.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import type { LabRun } from './lab-run.ts';
 
 const runVariable = 'PROXROLL_LAB_RUN';
 
-/** The run this process is inside of, or `undefined` when it is still outside. */
+/** Returns the run whose namespaces this process is in, or `undefined` if it is outside. */
 export function getCurrentLabRun(): LabRun | undefined {
   const text = process.env[runVariable];
   if (text === undefined) return undefined;
@@ -18,16 +18,17 @@ export function getCurrentLabRun(): LabRun | undefined {
 }
 
 /**
- * Starts this same command again, inside.
- * @param output a file for what it writes, instead of our own
- * @returns its exit code; 130 when `stop` fired
+ * Starts the lab's command line again inside new namespaces.
+ *
+ * @param output A file descriptor that receives the output. By default the output is inherited.
+ * @returns The exit code, or 130 if `stop` fired.
  */
 export function runInLabNamespaces(run: LabRun, args: readonly string[], stop: AbortSignal, output?: number): Promise<number> {
   const unshare = ['unshare', '--mount', '--propagation', 'private', '--net', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
   const node = [process.execPath, ...process.execArgv, fileURLToPath(new URL('../index.ts', import.meta.url)), ...args];
   const argv = ['--pdeathsig', 'KILL', ...unshare, 'sh', fileURLToPath(new URL('inside.sh', import.meta.url)), run.name, ...node];
   return new Promise((resolve, reject) => {
-    // A group of its own: Ctrl-C reaches the outer process only, which then ends all of it at once.
+    // The child gets its own process group, so that Ctrl-C reaches only the outer process, which then kills everything at once.
     const child = spawn('setpriv', argv, {
       stdio: output === undefined ? 'inherit' : ['ignore', output, output],
       detached: true,

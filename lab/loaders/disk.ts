@@ -1,4 +1,7 @@
-/** Disks in files, without a loop device: an EFI partition, and where GRUB's folder lies on. The "kernels" are programs that say their name. */
+/**
+ * This file builds disk images without a loop device. Each has an EFI partition and may have a partition for /boot. The kernels
+ * on them are fake programs that only print their name.
+ */
 import { cp, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseGrubEntries, getSystemdBootEntry } from '../../src/stages/pve/clients/boot/kernel-trial.ts';
@@ -8,16 +11,16 @@ import type { EmulatorTools } from './tools.ts';
 
 export const fakeKernelReleases = { before: '6.14.11-4-pve', fresh: '6.17.4-2-pve' } as const;
 
-/** What `/boot` lies on. */
+/** The file system that holds `/boot`. */
 export type GrubLayout = 'ext4' | 'FAT' | 'ext4 on LVM' | 'btrfs';
 export const grubLayouts: readonly GrubLayout[] = ['ext4', 'FAT', 'ext4 on LVM', 'btrfs'];
 
 const mib = 1024 * 1024;
 const partitionBytes = 64 * mib;
-/** mkfs.btrfs makes nothing smaller. */
+/** mkfs.btrfs cannot create a smaller file system. */
 const bootPartitionBytes = 192 * mib;
 
-/** @returns the disk, on which GRUB is to take the new kernel once and has the one before as its default */
+/** Builds a disk on which GRUB defaults to the old kernel and is set to boot the new kernel once. Returns its path. */
 export async function buildGrubDisk(folder: string, layout: GrubLayout, tools: EmulatorTools): Promise<string> {
   const boot = join(folder, 'boot');
   await mkdir(join(boot, 'grub'), { recursive: true });
@@ -26,7 +29,7 @@ export async function buildGrubDisk(folder: string, layout: GrubLayout, tools: E
   const environment = join(boot, 'grub/grubenv');
   const editenv = join(tools.machine, 'usr/bin/grub-editenv');
   await run([editenv, environment, 'create'], { env: tools.env });
-  // What grub-reboot does, with the entry as proxroll finds it.
+  // This does the same as grub-reboot, using the menu entry that proxroll would find.
   const entry = parseGrubEntries(menu, { host: 'lab', command: 'cat' }).get(fakeKernelReleases.fresh) ?? '';
   await run([editenv, environment, 'set', `next_entry=${entry}`], { env: tools.env });
   const early = `search --no-floppy --label LABBOOT --set=root\nset prefix=($root)/grub\nconfigfile $prefix/grub.cfg\n`;
@@ -36,7 +39,12 @@ export async function buildGrubDisk(folder: string, layout: GrubLayout, tools: E
   return assembleDiskImage(folder, esp, await buildBootFileSystem(folder, boot, layout, tools), tools);
 }
 
-/** @param role `setter`: the running system, which tells the loader what to take once; `loader`: systemd-boot as proxmox-boot-tool keeps it */
+/**
+ * Builds a disk for the systemd-boot case and returns its path.
+ *
+ * @param role A `setter` disk acts as the running system and sets the one-time entry. A `loader` disk has systemd-boot as
+ * proxmox-boot-tool installs it.
+ */
 export async function buildSystemdBootDisk(folder: string, role: 'setter' | 'loader', tools: EmulatorTools): Promise<string> {
   const file = async (name: string, text: string): Promise<string> => {
     await writeFile(join(folder, name), text);
@@ -68,12 +76,12 @@ export async function buildSystemdBootDisk(folder: string, role: 'setter' | 'loa
   return assembleDiskImage(folder, esp, undefined, tools);
 }
 
-/** The new kernel hangs; the one before comes up and shuts down. */
+/** Returns the GRUB script of a fake kernel. The new kernel hangs, and the old one shuts the machine down. */
 function formatFakeKernelScript(kernel: string): string {
   return `serial --unit=0\nterminal_output serial\necho "LAB: ${kernel} boots"\n${kernel === fakeKernelReleases.fresh ? 'sleep 3600' : 'halt'}\n`;
 }
 
-/** As `update-grub` writes it, as far as it is about what boots. */
+/** Returns the parts of `update-grub`'s output that decide which kernel boots. */
 function formatGrubMenu(): string {
   const entry = (kernel: string) =>
     `\tmenuentry 'Proxmox VE GNU/Linux, with Linux ${kernel}' --class os $menuentry_id_option 'gnulinux-${kernel}-advanced-1a2b' {\n${formatFakeKernelScript(kernel)}\t}\n`;
@@ -133,7 +141,7 @@ async function copyIntoFatImage(
     to
       .split('/')
       .slice(0, -1)
-      .map((_, at, parts) => parts.slice(0, at + 1).join('/')),
+      .map((_, position, parts) => parts.slice(0, position + 1).join('/')),
   );
   for (const made of new Set(folders)) await run([join(machine, 'usr/bin/mmd'), '-i', image, `::/${made}`], { env });
   for (const [from, to] of files) await run([join(machine, 'usr/bin/mcopy'), '-i', image, from, `::/${to}`], { env });
@@ -171,7 +179,7 @@ async function createSparseFile(file: string, bytes: number): Promise<void> {
   await handle.close();
 }
 
-/** One disk with a partition table, from the EFI partition and, where there is one, what GRUB's folder lies on. */
+/** Builds a partitioned disk from the EFI partition and an optional partition for /boot. */
 export async function assembleDiskImage(folder: string, esp: string, second: string | undefined, tools: EmulatorTools): Promise<string> {
   const disk = join(folder, 'disk.img');
   await createSparseFile(disk, mib + partitionBytes + bootPartitionBytes + mib);
@@ -187,7 +195,7 @@ export async function assembleDiskImage(folder: string, esp: string, second: str
   return disk;
 }
 
-/** A machine's own variables, fresh. */
+/** Copies the firmware's default EFI variables for one machine and returns the path of the copy. */
 export async function createEfiVariablesFile(folder: string, { machine }: EmulatorTools): Promise<string> {
   const file = join(folder, 'variables.fd');
   await cp(join(machine, 'usr/share/OVMF/OVMF_VARS_4M.fd'), file);

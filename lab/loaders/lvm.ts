@@ -1,6 +1,7 @@
 /**
- * A physical volume with one logical volume, as bytes: making one with LVM's own tools needs a block device. What GRUB reads of it is written
- * after the format that `man lvmsystemid` and the metadata text of `vgcfgbackup` show; checksums, which GRUB does not look at, are zero.
+ * This file builds an LVM physical volume with one logical volume in memory, because LVM's own tools need a block device. The
+ * parts that GRUB reads follow the format shown by `man lvmsystemid` and `vgcfgbackup`. The checksums are zero, because GRUB
+ * ignores them.
  */
 
 const mib = 1024 * 1024;
@@ -9,7 +10,11 @@ const metadataAt = 4096;
 const dataAt = mib;
 const extentBytes = 4 * mib;
 
-/** @param inside the file system of the logical volume @returns the physical volume, with that in its first extents */
+/**
+ * Returns the bytes of the physical volume.
+ *
+ * @param inside The file system image to store in the logical volume.
+ */
 export function buildLvmPhysicalVolume(inside: Uint8Array): Buffer {
   const extents = Math.ceil(inside.length / extentBytes);
   const bytes = Buffer.alloc(dataAt + (extents + 1) * extentBytes);
@@ -20,7 +25,7 @@ export function buildLvmPhysicalVolume(inside: Uint8Array): Buffer {
   const header = sector + 32;
   bytes.write(buildUuid(1), header, 'latin1');
   bytes.writeBigUInt64LE(BigInt(bytes.length), header + 32);
-  // Where the data begins, an end, where the metadata lies, an end.
+  // These are the lists of data areas and metadata areas. Each list ends with an empty entry.
   bytes.writeBigUInt64LE(BigInt(dataAt), header + 40);
   bytes.writeBigUInt64LE(BigInt(metadataAt), header + 72);
   bytes.writeBigUInt64LE(BigInt(dataAt - metadataAt), header + 80);
@@ -37,11 +42,11 @@ export function buildLvmPhysicalVolume(inside: Uint8Array): Buffer {
 }
 
 function buildUuid(seed: number): string {
-  return Array.from({ length: 32 }, (_, at) => String.fromCharCode(97 + ((at * 7 + seed) % 26))).join('');
+  return Array.from({ length: 32 }, (_, position) => String.fromCharCode(97 + ((position * 7 + seed) % 26))).join('');
 }
 
 function formatUuid(id: string): string {
-  return [0, 6, 10, 14, 18, 22, 26].map((from, at, all) => id.slice(from, all[at + 1])).join('-');
+  return [0, 6, 10, 14, 18, 22, 26].map((from, position, all) => id.slice(from, all[position + 1])).join('-');
 }
 
 function formatMetadata(extents: number, size: number): string {

@@ -1,4 +1,4 @@
-/** One emulated machine without a screen: it is switched on, says something on its serial port, and loses its power. */
+/** This file starts a machine in QEMU, reads its serial port, and then cuts its power. */
 import { readFile, rm } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { join } from 'node:path';
@@ -7,14 +7,15 @@ import type { EmulatorTools } from './tools.ts';
 
 const bootTimeoutMs = 120_000;
 const pollIntervalMs = 200;
-/** What GRUB writes, it has written before it boots anything; a loader that would write later gets the chance. */
+/** GRUB writes to the disk before it boots anything. This delay gives a loader that writes later a chance to do so. */
 const powerOffDelayMs = 1500;
 
 /**
- * Switches it on and waits until it says `LAB: …`, then pulls its plug.
- * @param folder holds its serial port's file
- * @returns what it said, and its complaints before
- * @throws Error when it says nothing
+ * Starts the machine, waits until it prints `LAB: …`, and cuts its power.
+ *
+ * @param folder The folder for the serial port's log file.
+ * @returns The message, and the first error that the machine printed.
+ * @throws Error if the machine prints no such message.
  */
 export async function powerCycleEmulator(
   folder: string,
@@ -23,18 +24,19 @@ export async function powerCycleEmulator(
   tools: EmulatorTools,
 ): Promise<{ readonly said: string; readonly complaint?: string }> {
   return runEmulatorUntil(folder, [disk], variables, tools, bootTimeoutMs, (text) => {
-    const [, said] = /^(?:.*[^"])?LAB: ([^\r\n\x1b"]+)/m.exec(text.replace(/echo LAB: .*/g, '')) ?? [];
-    if (said === undefined) return undefined;
+    const [, output] = /^(?:.*[^"])?LAB: ([^\r\n\x1b"]+)/m.exec(text.replace(/echo LAB: .*/g, '')) ?? [];
+    if (output === undefined) return undefined;
     const [, complaint] = /error: ([^\r\n\x1b]+)/.exec(text) ?? [];
-    return { said: said.trim(), ...(complaint === undefined ? {} : { complaint }) };
+    return { said: output.trim(), ...(complaint === undefined ? {} : { complaint }) };
   });
 }
 
 /**
- * Switches it on and pulls its plug when it has said enough.
- * @param disks it boots from the first
- * @param enough reads all that was on its serial port @returns nothing as long as more is to come
- * @throws Error when its time is up
+ * Starts the machine and cuts its power as soon as `readResult` returns a value.
+ *
+ * @param disks The disk images. The machine boots from the first.
+ * @param readResult Receives all serial output so far, and returns `undefined` to keep waiting.
+ * @throws Error if the timeout expires.
  */
 export async function runEmulatorUntil<T>(
   folder: string,
@@ -42,24 +44,29 @@ export async function runEmulatorUntil<T>(
   variables: string,
   { machine, env }: EmulatorTools,
   timeMs: number,
-  enough: (text: string) => T | undefined,
+  readResult: (text: string) => T | undefined,
 ): Promise<T> {
   const serial = join(folder, 'serial.txt');
   await rm(serial, { force: true });
   const flash = (unit: number, file: string, more = '') => ['-drive', `if=pflash,format=raw,unit=${unit}${more},file=${file}`];
   const argv = [
     ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-    // Without cx16: QEMU 7.2 now and then spoils the flags after cmpxchg16b, and a kernel dies of it.
+    // cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel.
     ...['-machine', 'q35', '-cpu', 'qemu64,-cx16', '-m', '512', '-display', 'none', '-nodefaults', '-serial', `file:${serial}`],
     ...flash(0, join(machine, 'usr/share/OVMF/OVMF_CODE_4M.fd'), ',readonly=on'),
     ...flash(1, variables),
-    ...disks.flatMap((disk, at) => ['-drive', `file=${disk},format=raw,if=none,id=disk${at}`, '-device', `virtio-blk-pci,drive=disk${at}`]),
+    ...disks.flatMap((disk, position) => [
+      '-drive',
+      `file=${disk},format=raw,if=none,id=disk${position}`,
+      '-device',
+      `virtio-blk-pci,drive=disk${position}`,
+    ]),
   ];
   const emulator = execa(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, reject: false, stdin: 'ignore' });
   try {
     for (let waitedMs = 0; waitedMs < timeMs; waitedMs += pollIntervalMs) {
       await setTimeout(pollIntervalMs);
-      const found = enough(await readFile(serial, 'latin1').catch(() => ''));
+      const found = readResult(await readFile(serial, 'latin1').catch(() => ''));
       if (found === undefined) continue;
       await setTimeout(powerOffDelayMs);
       return found;

@@ -1,10 +1,13 @@
-/** What each boot loader did. */
+/** This file defines the recorded outcome for each boot loader. */
 import { z } from 'zod';
 import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   loader: z.string(),
-  /** Which kernel each boot took, the first after the new one was set for one boot, the others after power cuts. */
+  /**
+   * The kernel that each boot started. The first boot follows the one-time selection of the new kernel, and the others follow
+   * power cuts.
+   */
   boots: z.array(z.string()),
   complaint: z.string().optional(),
 });

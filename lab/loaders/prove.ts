@@ -1,4 +1,4 @@
-/** Boots disks with real loaders: which of them forget an entry for one boot before they start it. */
+/** The `loaders` proof boots real boot loaders to find out which of them clear a one-time boot entry before they start it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { powerCycleEmulator } from './machine.ts';
 import { bootLoaderOutcomes, type BootLoaderOutcomeRow } from './outcomes.ts';
 import { prepareEmulatorTools, type EmulatorTools } from './tools.ts';
 
-/** Prints a line for each loader. The verdicts say whether that is what `outcomes.json` has. */
+/** Prints one line for each loader and compares the results with `outcomes.json`. */
 export async function proveLoaders(suite: Suite, record: boolean): Promise<readonly Verdict[]> {
   const tools = await prepareEmulatorTools(suite);
   const rows: BootLoaderOutcomeRow[] = [await withTemporaryFolder((folder) => observeSystemdBoot(folder, tools))];
@@ -29,14 +29,14 @@ export async function proveLoaders(suite: Suite, record: boolean): Promise<reado
   return verdicts;
 }
 
-/** The variable is set by the firmware's own shell, in the place of the system that runs. */
+/** The firmware's shell sets the EFI variable that the running system would set on a real node. */
 async function observeSystemdBoot(folder: string, tools: EmulatorTools): Promise<BootLoaderOutcomeRow> {
   const variables = await createEfiVariablesFile(folder, tools);
   await powerCycleEmulator(folder, await buildSystemdBootDisk(folder, 'setter', tools), variables, tools);
   return observeThreeBoots('systemd-boot', folder, await buildSystemdBootDisk(folder, 'loader', tools), variables, tools);
 }
 
-/** A boot and two power cuts. */
+/** Boots the machine three times, with a power cut after each boot. */
 async function observeThreeBoots(
   loader: string,
   folder: string,
@@ -45,16 +45,16 @@ async function observeThreeBoots(
   tools: EmulatorTools,
 ): Promise<BootLoaderOutcomeRow> {
   const boots: string[] = [];
-  let complained: string | undefined;
+  let firstError: string | undefined;
   for (let boot = 1; boot <= 3; boot++) {
     const { said, complaint } = await powerCycleEmulator(folder, disk, variables, tools);
     boots.push(said.replace(/ boots$/, ''));
-    complained ??= complaint;
+    firstError ??= complaint;
   }
-  return { loader, boots, ...(complained === undefined ? {} : { complaint: complained }) };
+  return { loader, boots, ...(firstError === undefined ? {} : { complaint: firstError }) };
 }
 
-/** A folder of its own for one machine. */
+/** Calls `work` with a new temporary folder and removes the folder afterwards. */
 export async function withTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-loaders-'));
   try {

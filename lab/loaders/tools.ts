@@ -1,6 +1,6 @@
 /**
- * What boots disks without a host: QEMU with its firmware, and what makes file systems in files. Like the other tools of the lab they are
- * taken out of their Debian packages; the loaders themselves are those of the release that is looked at.
+ * This file provides QEMU, its firmware, and the programs that create file system images. Like the lab's other tools, they are
+ * extracted from Debian packages. The boot loaders come from the Debian release under test.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,15 +15,15 @@ const loaderPackages = ['grub-efi-amd64-bin', 'systemd-boot-efi'];
 const asRoot = ['-o', 'APT::Sandbox::User=root'];
 
 export interface EmulatorTools {
-  /** A folder with the file systems of the packages that run here. */
+  /** The folder into which QEMU and the other programs were extracted. */
   readonly machine: string;
-  /** The same with the loaders of the release. */
+  /** The folder into which the boot loaders of the release were extracted. */
   readonly loaders: string;
-  /** For the programs of `machine`. */
+  /** The environment that the programs in `machine` need. */
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Needs the network the first time. */
+/** Returns the cached tools. The first call needs network access. */
 export async function prepareEmulatorTools(suite: Suite): Promise<EmulatorTools> {
   const machine = await extractIntoCache('machine', await readFile('/etc/os-release', 'utf8'), (archives) =>
     downloadEmulatorPackages(archives),
@@ -51,14 +51,14 @@ async function extractIntoCache(name: string, made: string, download: (archives:
   return folder;
 }
 
-/** With what they need and the machine does not have. */
+/** Downloads the emulator packages and those of their dependencies that are not installed on this machine. */
 async function downloadEmulatorPackages(archives: string): Promise<void> {
   const simulated = await run(['apt-get', '-s', 'install', '--no-install-recommends', ...machinePackages]);
   const missing = [...simulated.matchAll(/^Inst (\S+)/gm)].map(([, name]) => name ?? '');
   await run(['apt-get', ...asRoot, 'download', ...new Set([...missing, ...machinePackages])], { cwd: archives });
 }
 
-/** Archives of a release, whatever runs here. Needs the network. */
+/** Downloads packages of a Debian release, which may differ from this machine's. This needs network access. */
 export async function downloadSuitePackages(archives: string, suite: Suite, packages: readonly string[]): Promise<void> {
   const lists = join(archives, 'lists');
   await mkdir(join(lists, 'partial'), { recursive: true });

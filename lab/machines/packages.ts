@@ -1,11 +1,14 @@
-/** What stands in for products in the lab: a backup server whose commands the simulated cluster answers, and OpenMediaVault's two of its own. */
+/**
+ * These stub packages stand in for real products: a backup server whose commands the simulated cluster answers, and two
+ * commands of OpenMediaVault.
+ */
 import { listDebianKernelPackages } from '../patching/packages.ts';
 import type { DebianPackage, ReleaseName } from '../packages/proxmox-packages.ts';
 
 const client = '/usr/local/lib/proxroll-lab/client';
 
 export const backupServerPort = 8007;
-/** Read by the lab, which tells its simulated half what is installed. */
+/** The lab reads this file to pass the installed version to the simulated backup server. */
 export const backupServerVersionFile = '/usr/lib/proxmox-backup/version';
 export const omvPendingChangesFile = '/var/lib/openmediavault/dirtymodules.json';
 
@@ -41,7 +44,7 @@ export function listBackupServerPackages(release: ReleaseName): readonly DebianP
   ];
 }
 
-/** Answers as `Config.applyChanges` of its engine does: with the parts that it has seen to. */
+/** Like the real `Config.applyChanges` call, this stub prints the modules that it has applied. */
 const rpc = `#!/usr/bin/node
 const { readFileSync, writeFileSync } = require('node:fs');
 const [, , , , service, method, given] = process.argv;
@@ -53,7 +56,7 @@ console.log(JSON.stringify(modules.filter((part) => pending.includes(part))));
 `;
 
 export function listOpenMediaVaultPackages(release: ReleaseName): readonly DebianPackage[] {
-  // Somebody has changed settings of its NFS server; the upgrade changes those of Samba.
+  // An administrator has pending changes to the NFS settings, and the upgrade adds changes to the Samba settings.
   const pending = release === 'v1' ? '["nfs"]' : '["nfs","samba"]';
   return [
     {
@@ -69,7 +72,7 @@ export function listOpenMediaVaultPackages(release: ReleaseName): readonly Debia
   ];
 }
 
-/** A machine without anything of its own. */
+/** Returns the packages of a plain Linux machine that needs no special handling. */
 export function listMediaPlayerPackages(release: ReleaseName): readonly DebianPackage[] {
   return [{ name: 'player', version: release === 'v1' ? '1.0-1' : '1.1-1' }, ...listDebianKernelPackages(release)];
 }

@@ -1,6 +1,7 @@
 /**
- * The proof `machines`: a household with nodes, guests, a backup server that is in the middle of a backup, a NAS on which a client writes, and a
- * host of its own. One start of the service patches all of it in order while proxroll is killed again and again; nobody is cut off.
+ * The `machines` proof has nodes, guests, a backup server that is running a backup, a NAS that a client is writing to, and a
+ * plain Linux host. One run must patch all of them in order without interrupting any client, while proxroll is killed
+ * repeatedly.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -35,10 +36,10 @@ import type { LabRequest } from '../cli/request.ts';
 const memoryBytes = 512 * MiB;
 const backup = { vmid: 130, title: 'vm 130 (pbs)' } as const;
 
-/** On a lone node its own upgrade is left out, proxroll is killed twice, and nobody is at work for long. @returns every obligation with whether it held */
+/** Runs the proof. The single-node variant does not upgrade the node, kills proxroll twice, and has shorter backups and writes. */
 export async function proveMachines(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
-  const isShort = nodes === 1;
-  const [backupMs, writesForS] = isShort ? [45_000, 15] : [180_000, 60];
+  const isSingleNode = nodes === 1;
+  const [backupMs, writesForS] = isSingleNode ? [45_000, 15] : [180_000, 60];
   printHeading(`backup server, NAS and another host, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
@@ -61,7 +62,7 @@ export async function proveMachines(labRun: LabRun, { deb, suite, nodes }: LabRe
   };
   const world = await attachSimulatedCluster(cluster, guests, { storages });
   const base = await prepareBaseFileSystem(suite, await prepareTools());
-  const shop = await buildMachineLayers(base, cluster, labRun);
+  const shopLayers = await buildMachineLayers(base, cluster, labRun);
   const server = {
     name: 'proxmox-backup-server',
     packages: listBackupServerPackages('v1'),
@@ -72,7 +73,7 @@ export async function proveMachines(labRun: LabRun, { deb, suite, nodes }: LabRe
   for (const guest of world.guests.all) {
     const isServer = guest.vmid === backup.vmid;
     const binds = isServer ? { binds: [[join(labRun.folder, 'answers'), '/run/proxroll-lab'] as const] } : {};
-    systems.set(guest.vmid, await createGuestSystem(guest, isServer ? serverLayers : shop, cluster, labRun, binds));
+    systems.set(guest.vmid, await createGuestSystem(guest, isServer ? serverLayers : shopLayers, cluster, labRun, binds));
   }
   await Promise.all([...systems.values()].map((system) => system.switchOn()));
   mirrorGuestPowerState(world, systems);
@@ -81,11 +82,11 @@ export async function proveMachines(labRun: LabRun, { deb, suite, nodes }: LabRe
   const inside = world.guest(backup.vmid).inside;
   if (pbs === undefined || inside === undefined) throw new Error('the lab has no backup server');
   routeBackupServerCommands(cluster, world, pbs);
-  const household = await StandaloneHosts.boot(cluster, labRun);
+  const hosts = await StandaloneHosts.boot(cluster, labRun);
 
   await installProxroll(cluster, { deb });
   const config = `guests:
-  default: ${isShort ? 'shutdown' : 'migrate'}
+  default: ${isSingleNode ? 'shutdown' : 'migrate'}
   patch: { 110: dns1, 120: web }
 machines:
   backup: { kind: pbs, vmid: ${backup.vmid}, name: pbs }
@@ -94,17 +95,17 @@ machines:
 `;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   await runAsOperatorOrThrow(cluster, 'proxroll config check');
-  const strange = await captureAsOperator(cluster, 'proxroll plan');
-  await household.letIn('nas', 'root');
-  await household.letIn('media', sudoUserName);
-  if (!isShort) await cluster.repository.publish('v2');
+  const untrustedPlan = await captureAsOperator(cluster, 'proxroll plan');
+  await hosts.letIn('nas', 'root');
+  await hosts.letIn('media', sudoUserName);
+  if (!isSingleNode) await cluster.repository.publish('v2');
   await cluster.repository.add([
     ...listGuestPackages('v2'),
     ...listBackupServerPackages('v2'),
     ...listOpenMediaVaultPackages('v2'),
     ...listMediaPlayerPackages('v2'),
   ]);
-  for (const name of ['nas', 'media'] as const) await household.on(name, 'apt-get -q update');
+  for (const name of ['nas', 'media'] as const) await hosts.on(name, 'apt-get -q update');
 
   printHeading('a guest has its disk on the NAS');
   world.addGuest(140, { on: 'pve1', name: 'shop', memoryBytes, storage: 'files' });
@@ -112,10 +113,10 @@ machines:
   world.guests.delete(world.guest(140));
 
   printHeading('one start of the service');
-  const carrier = cluster.node('pve1');
+  const ownNode = cluster.node('pve1');
   const { entries: facts } = world.log;
-  const working = waitForJournalEvent(
-    carrier,
+  const backupStarted = waitForJournalEvent(
+    ownNode,
     'a look at the backup server',
     20 * 60_000,
     matchStepStarted(`machines/${backup.title}/look`),
@@ -123,26 +124,26 @@ machines:
     startClientWork(world, inside, [{ task: 'backup', of: 'tank:vm/120', forMs: backupMs }]);
     return Date.now() + backupMs;
   });
-  const written = waitForJournalEvent(carrier, 'a look at the NAS', 30 * 60_000, matchStepStarted('machines/nas/look')).then(() =>
-    household.on('media', buildSlowWriteScript(writesForS), (writesForS + 60) * 1000),
+  const written = waitForJournalEvent(ownNode, 'a look at the NAS', 30 * 60_000, matchStepStarted('machines/nas/look')).then(() =>
+    hosts.on('media', buildSlowWriteScript(writesForS), (writesForS + 60) * 1000),
   );
   const startedMs = Date.now();
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  const wanted = isShort ? 2 : 6;
+  const wanted = isSingleNode ? 2 : 6;
   const { killed } = await killServiceRepeatedly(cluster, wanted);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  const backedUpMs = await working;
+  const backedUpMs = await backupStarted;
   const client = await written;
-  const entries = await readLatestJournalEntries(carrier);
+  const entries = await readLatestJournalEntries(ownNode);
   await runAsOperator(cluster, 'proxroll status; proxroll loans; proxroll report');
   const verdicts = [
     createVerdict(
       'a host whose key nobody has accepted is refused, with the command that accepts it',
-      findMissingText(strange.stdout, /proxroll trust/),
+      findMissingText(untrustedPlan.stdout, /proxroll trust/),
     ),
-    // Where there is no other node, guests may be shut down.
-    isShort
+    // With a single node, the configuration allows guests to be shut down.
+    isSingleNode
       ? createVerdict(
           'a guest with its disk on the NAS is shut down for it',
           findMissingText(refused, /nas .*stopped during the update: vm 140 \(shop\)/),
@@ -171,20 +172,20 @@ machines:
     ),
     createVerdict(
       'only settings that the upgrade has changed were applied',
-      findMissingText(await household.on('nas', `cat ${omvPendingChangesFile}`), /^\["nfs"\]$/m),
+      findMissingText(await hosts.on('nas', `cat ${omvPendingChangesFile}`), /^\["nfs"\]$/m),
     ),
-    ...(await verifyMachinesPatched(household, pbs, cluster)),
+    ...(await verifyMachinesPatched(hosts, pbs, cluster)),
   ];
 
   printHeading('the next run finds nothing to do');
-  const before = { ...household.boots, pbs: pbs.boots };
+  const before = { ...hosts.boots, pbs: pbs.boots };
   await runServiceToEnd(cluster);
   const idle = await captureAsOperator(cluster, 'proxroll plan');
   verdicts.push(
     createVerdict('nothing is left to do', findMissingText(idle.stdout, /Nothing to do/)),
     createVerdict(
       'nobody was restarted again',
-      JSON.stringify({ ...household.boots, pbs: pbs.boots }) === JSON.stringify(before) ? [] : ['somebody was'],
+      JSON.stringify({ ...hosts.boots, pbs: pbs.boots }) === JSON.stringify(before) ? [] : ['somebody was'],
     ),
   );
   printSection(
@@ -196,7 +197,7 @@ machines:
   return verdicts;
 }
 
-/** Somebody has a file open on the NAS, and closes it by and by. */
+/** Returns a script that keeps a file open on the NAS for this many seconds, and then checks that the file is complete. */
 const buildSlowWriteScript = (forS: number): string => `(echo begin; sleep ${forS}; echo end) |
   smbclient //${getStandaloneHostAddress('nas')}/data -U ${sambaAccount.name}%${sambaAccount.password} -c 'put /dev/stdin notes.txt'
 smbclient //${getStandaloneHostAddress('nas')}/data -U ${sambaAccount.name}%${sambaAccount.password} -c 'get notes.txt /tmp/notes.txt' || sleep 1
@@ -210,26 +211,26 @@ function findStepStartMs(entries: readonly JournalEntry[], step: string): number
   return entries.find(({ event }) => matchStepStarted(step)(event))?.at ?? 0;
 }
 
-/** By the first upgrade of each stage. */
+/** Compares the order of the stages, using the first upgrade step of each. */
 function findStagesOutOfOrder(entries: readonly JournalEntry[]): readonly string[] {
   const stages = entries.flatMap(({ event }) =>
     event.type === 'step.started' ? (/^(\w+)\/.*\/upgrade$/.exec(event.step)?.[1] ?? []) : [],
   );
-  const seen = [...new Set(stages)].filter((stage) => stage !== 'put-back');
-  const wanted = ['pve', 'guests', 'machines'].filter((stage) => seen.includes(stage));
+  const seen = [...new Set(stages)].filter((fixture) => fixture !== 'put-back');
+  const wanted = ['pve', 'guests', 'machines'].filter((fixture) => seen.includes(fixture));
   return seen.join() === wanted.join() ? [] : [seen.join(', ')];
 }
 
-/** All that is new, whole packages, one restart, and what others need them for. */
-async function verifyMachinesPatched(household: StandaloneHosts, pbs: BootedGuestSystem, cluster: LabCluster): Promise<readonly Verdict[]> {
+/** Verifies that each machine has all upgrades, has no broken packages, was restarted once, and runs its services. */
+async function verifyMachinesPatched(hosts: StandaloneHosts, pbs: BootedGuestSystem, cluster: LabCluster): Promise<readonly Verdict[]> {
   const left = "dpkg --audit; apt-get -s dist-upgrade | grep ^Inst || true; systemctl list-units --failed --plain --no-legend '*'";
   const serves = (units: string) => `systemctl is-active ${units} >/dev/null || echo 'does not serve'`;
   const found = {
-    nas: await household.on('nas', `${left}; ${serves('smbd')}`),
-    media: await household.on('media', left),
+    nas: await hosts.on('nas', `${left}; ${serves('smbd')}`),
+    media: await hosts.on('media', left),
     pbs: await cluster.ssh.run(pbs.address, `${left}; ${serves('proxmox-backup-proxy')}`),
   };
-  const boots = { ...household.boots, pbs: pbs.boots };
+  const boots = { ...hosts.boots, pbs: pbs.boots };
   return Object.entries(found).flatMap(([name, text]) => [
     createVerdict(
       `${name} has all that is new, and serves`,

@@ -1,6 +1,6 @@
 /**
- * The machines of the proof `machines`: a backup server in a VM, a NAS with Debian's own Samba on a file system of btrfs, and a host that is
- * entered by another user than root. Only commands that are a product's own have stand-ins.
+ * This file sets up the machines of the `machines` proof: a backup server in a VM, a NAS with Debian's Samba on btrfs, and a
+ * host that proxroll logs in to as a user other than root. Only the products' own commands are stubs.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
@@ -18,42 +18,39 @@ import type { LabHost } from '../hosts/lab-host.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { BootedGuestSystem } from '../patching/systems.ts';
 
-/** Of Debian: what a file server is made of, and a client for it. */
+/** The Debian packages for a file server and its client. */
 export const fileServerPackages = ['samba', 'smbclient', 'btrfs-progs', 'smartmontools', 'udev'];
 
 export const standaloneHostIndexes = { nas: 41, media: 42 } as const;
 export const getStandaloneHostAddress = (name: keyof typeof standaloneHostIndexes): string => getHostAddress(standaloneHostIndexes[name]);
 
-/** Who writes on the NAS, and who lets proxroll into the other host. */
+/** The Samba account of the client that writes to the NAS. */
 export const sambaAccount = { name: 'alice', password: 'lab-secret' } as const;
 export const sudoUserName = 'admin';
 
 export class StandaloneHosts {
-  /** How often each of its hosts was switched on. */
+  /** The number of times that each host has been powered on. */
   readonly boots = { nas: 0, media: 0 };
 
   private constructor(private readonly cluster: LabCluster) {}
 
-  /** Booted hosts outside of the cluster, which know nobody yet. */
+  /** Boots the hosts outside the cluster. proxroll has no access to them yet. */
   static async boot(cluster: LabCluster, labRun: LabRun): Promise<StandaloneHosts> {
-    const household = new StandaloneHosts(cluster);
+    const hosts = new StandaloneHosts(cluster);
     const base = await prepareBaseFileSystem(cluster.plan.suite, await prepareTools(), fileServerPackages);
     const data = await createDataFolder(base, labRun);
-    await household.#start('nas', { name: 'openmediavault', packages: listOpenMediaVaultPackages('v1'), enabled: ['smbd'] }, base, labRun, [
+    await hosts.#start('nas', { name: 'openmediavault', packages: listOpenMediaVaultPackages('v1'), enabled: ['smbd'] }, base, labRun, [
       [data, '/srv/data'],
     ]);
-    await household.#start('media', { name: 'player', packages: listMediaPlayerPackages('v1'), enabled: [] }, base, labRun, []);
+    await hosts.#start('media', { name: 'player', packages: listMediaPlayerPackages('v1'), enabled: [] }, base, labRun, []);
     const share = '[data]\npath = /srv/data\nread only = no\n';
-    await household.on(
-      'nas',
-      `chmod 777 /srv/data; printf '${share.replaceAll('\n', '\\n')}' >>/etc/samba/smb.conf; systemctl restart smbd`,
-    );
+    await hosts.on('nas', `chmod 777 /srv/data; printf '${share.replaceAll('\n', '\\n')}' >>/etc/samba/smb.conf; systemctl restart smbd`);
     const { name, password } = sambaAccount;
-    await household.on('nas', `useradd ${name}; printf '${password}\\n${password}\\n' | smbpasswd -s -a ${name}`);
-    await household.on('media', 'systemctl disable --now smbd nmbd samba-ad-dc 2>/dev/null; true');
+    await hosts.on('nas', `useradd ${name}; printf '${password}\\n${password}\\n' | smbpasswd -s -a ${name}`);
+    await hosts.on('media', 'systemctl disable --now smbd nmbd samba-ad-dc 2>/dev/null; true');
     const rule = `${sudoUserName} ALL=(ALL) NOPASSWD: ALL`;
-    await household.on('media', `useradd --create-home --shell /bin/bash ${sudoUserName}; echo '${rule}' >/etc/sudoers.d/${sudoUserName}`);
-    return household;
+    await hosts.on('media', `useradd --create-home --shell /bin/bash ${sudoUserName}; echo '${rule}' >/etc/sudoers.d/${sudoUserName}`);
+    return hosts;
   }
 
   on(name: keyof typeof standaloneHostIndexes, script: string, timeoutMs = 120_000): Promise<string> {
@@ -80,7 +77,10 @@ export class StandaloneHosts {
   }
 }
 
-/** A file system of btrfs on a loop device, where the kernel has both; else a plain folder. It is gone with the lab's namespace. */
+/**
+ * Mounts a btrfs file system on a loop device, or creates a plain folder if the kernel lacks either. The mount ends with the
+ * lab's namespace.
+ */
 async function createDataFolder(base: string, { folder }: LabRun): Promise<string> {
   const data = join(folder, 'data');
   await mkdir(data);
@@ -97,7 +97,7 @@ async function createDataFolder(base: string, { folder }: LabRun): Promise<strin
   return data;
 }
 
-/** The commands of the backup server are answered by its half in the simulated cluster, which is told what is installed. */
+/** Routes the backup server's commands to its simulation, after passing on the version that is really installed. */
 export function routeBackupServerCommands(cluster: LabCluster, world: World, { guest, host }: BootedGuestSystem): void {
   const { asked } = cluster;
   cluster.asked = async (name, argv, caller) => {

@@ -1,4 +1,7 @@
-/** `proxroll rehearse` against the booted cluster: what it tells before a run, that a saved one can be replayed, and that telling changes nothing. */
+/**
+ * The `rehearse` proof runs `proxroll rehearse` on the booted cluster. It verifies the prediction, that a saved rehearsal can
+ * be replayed, and that rehearsing changes nothing.
+ */
 import { z } from 'zod';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { readPackageChanges } from '../verification/evidence.ts';
@@ -18,7 +21,7 @@ export interface RehearsalProof {
   readonly order: readonly string[];
 }
 
-/** Boots a cluster with an upgrade to find, and only rehearses on it. @returns every obligation with whether it held */
+/** Boots a cluster that has pending upgrades and runs only rehearsals on it. */
 export async function proveRehearsal(labRun: LabRun, { suite, nodes, ...plan }: NodeProofOptions): Promise<readonly Verdict[]> {
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
@@ -39,10 +42,10 @@ const reportSchema = z.object({
   singleFaults: z.object({ outcomes: z.array(z.object({ broken: z.array(z.string()) })) }).optional(),
 });
 
-/** Where the scenario file is put: readable by anybody, because a replay needs no more than the file. */
+/** The scenario is saved where any user can read it, because a replay must need nothing but this file. */
 const savedScenarioPath = '/tmp/never-returns.yaml';
 
-/** Rehearses on a cluster that waits for its run; nothing on it may be another afterwards. */
+/** Runs several rehearsals on a cluster with pending upgrades, and verifies that they leave it unchanged. */
 export async function verifyRehearsals(cluster: LabCluster, world: World): Promise<RehearsalProof> {
   const before = await captureHostState(cluster, world);
   const plain = await captureAsOperator(cluster, 'proxroll rehearse');
@@ -85,7 +88,7 @@ export async function verifyRehearsals(cluster: LabCluster, world: World): Promi
   };
 }
 
-/** The real nodes must go in the order that the rehearsal told. */
+/** Verifies that the real nodes were patched in the order that the rehearsal predicted. */
 export function verifyRehearsedOrder(order: readonly string[], { changes }: RunEvidence): Verdict {
   const went = [...new Set(changes.map(({ host }) => host))];
   return createVerdict(
@@ -102,7 +105,7 @@ async function readRehearsalReport(
   return { ...reportSchema.parse(JSON.parse(stdout)), exitCode };
 }
 
-/** Times, what happens, and how it ends; a run's name tells the day on which it was rehearsed, and a replay has its own. */
+/** Returns the timeline and the ending of a rehearsal. The date is removed from the run id, because it differs in a replay. */
 function extractTranscript(text: string): string {
   const [, ...parts] = text.split(/^(?=T\+)/m);
   return parts.join('').replace(/\b\d{8}-\d{4}-(?=[0-9a-f]{4}\b)/g, '');
@@ -115,14 +118,14 @@ function listDifferences(before: readonly string[], after: readonly string[]): r
   ];
 }
 
-/** All that a change would show in, a line for each file, unit and count. */
+/** Returns one line for each file, unit and counter in which a change to the hosts would show. */
 async function captureHostState(cluster: LabCluster, world: World): Promise<readonly string[]> {
   const onHosts = await Promise.all(
     cluster.nodes.map(async ({ name, address }) => {
-      // Units of the lab itself may still be starting.
+      // The lab's own units are ignored because they may still be starting.
       const units = "systemctl list-units --all --plain --no-legend 'proxroll-*' | grep -v '^proxroll-lab-'";
-      const look = `${units}; find /etc/pve /var/lib/proxroll -type f | sort; dpkg --audit`;
-      const lines = (await cluster.ssh.run(address, look)).trimEnd().split('\n');
+      const probe = `${units}; find /etc/pve /var/lib/proxroll -type f | sort; dpkg --audit`;
+      const lines = (await cluster.ssh.run(address, probe)).trimEnd().split('\n');
       return lines.map((line) => `${name}: ${line}`);
     }),
   );

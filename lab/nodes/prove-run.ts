@@ -1,6 +1,6 @@
 /**
- * The proof of a whole run: proxroll installed by apt on the first node of a booted cluster, started by systemctl, watched to its
- * end over its own node's reboot, and judged by what the hosts themselves wrote down.
+ * The `run` proof installs proxroll with apt on the first node, starts it with systemctl, and follows the run to its end,
+ * across the reboot of that node. The verdicts are based on the hosts' own logs.
  */
 import { writeFile } from 'node:fs/promises';
 import { verifySecondRunIsIdle, verifyTemporaryChangesReverted, verifyRootLoginRefused } from '../verification/after-run.ts';
@@ -39,22 +39,26 @@ import type { Verdict } from '../verification/verdict.ts';
 export interface NodeProofOptions extends InstallOptions {
   readonly suite: Suite;
   readonly nodes: number;
-  /** Where to write the figures as one line of JSON. */
+  /** The file to which the measurements are written as one line of JSON. */
   readonly figures?: string;
 }
 
 export interface RunMeasurements {
   readonly title: string;
-  /** From systemctl start to the end of the run. */
+  /** The time from `systemctl start` to the end of the run. */
   readonly tookMs: number;
-  /** Of it, the time in which something was under way that proxroll only waits for. */
+  /** The part of `tookMs` in which proxroll could only wait for other programs. */
   readonly workMs: number;
   readonly memoryMib: number;
   readonly pveshPerPlan: number;
   readonly pveshPerRun: number;
 }
 
-/** @returns every obligation with whether it held; the proof has been printed @throws Error when the run could not be made at all */
+/**
+ * Runs the proof and prints its evidence.
+ *
+ * @throws Error if the run could not be performed at all.
+ */
 export async function proveRun(labRun: LabRun, plan: NodeProofOptions): Promise<readonly Verdict[]> {
   const title = `${plan.suite}, ${plan.nodes === 1 ? 'a lone node' : `${plan.nodes} nodes`}${plan.sshUser === undefined ? '' : `, ssh as ${plan.sshUser}`}`;
   printHeading(title);
@@ -72,7 +76,7 @@ export async function proveRun(labRun: LabRun, plan: NodeProofOptions): Promise<
   const planMs = Date.now();
   await runAsOperator(cluster, 'proxroll plan');
   const pvesh = countProgramCalls(cluster, 'pvesh', planMs);
-  // It takes as long as the run, and does not depend on the ssh user.
+  // The rehearsals take as long as the run and do not depend on the ssh user, so some variants skip them.
   const rehearsal = plan.nodes === 1 || plan.sshUser !== undefined ? undefined : await verifyRehearsals(cluster, world);
 
   const startedMs = Date.now();

@@ -1,4 +1,4 @@
-/** The proof of soft reboots: Debian's own libc6 in a later version is all that is new, so every program starts anew and no kernel does. */
+/** In the `soft-reboot` proof, the only upgrade is a newer version of Debian's libc6. All programs must restart, and no kernel may boot. */
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { verifySecondRunIsIdle, verifyTemporaryChangesReverted } from '../verification/after-run.ts';
@@ -27,7 +27,7 @@ import type { Verdict } from '../verification/verdict.ts';
 
 export async function proveSoftReboot(labRun: LabRun, plan: NodeProofOptions): Promise<readonly Verdict[]> {
   const { suite, nodes } = plan;
-  // Without it a boot would be over as soon as a soft reboot.
+  // Without a long firmware delay, a full reboot would be as fast as a soft reboot.
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 30_000 }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
@@ -74,7 +74,7 @@ export async function proveSoftReboot(labRun: LabRun, plan: NodeProofOptions): P
   return verdicts;
 }
 
-/** libc6 made again from its installed files, for the lab's repository. @returns its later version */
+/** Rebuilds libc6 from its installed files with a higher version, publishes it, and returns that version. */
 async function publishNewerLibc(base: string, cluster: LabCluster): Promise<string> {
   const [tree, info] = [join(cluster.folder, 'libc6'), join(base, 'var/lib/dpkg/info')];
   const status = await readFile(join(base, 'var/lib/dpkg/status'), 'utf8');
@@ -86,7 +86,7 @@ async function publishNewerLibc(base: string, cluster: LabCluster): Promise<stri
     .replace(/^Conffiles:\n(?: .*\n)+/m, '')
     .replace(/^Version: .*$/m, `Version: ${version}`);
   await writeFile(join(tree, 'DEBIAN/control'), control);
-  // Documentation is listed, and was never unpacked.
+  // The file list includes documentation that was never unpacked, so missing files are skipped.
   const copy = `cd "$1" && sed 's:^/::' "$2/libc6:amd64.list" | while read -r path; do [ ! -e "$path" ] || echo "$path"; done |
     tar -c --no-recursion -T - | tar -x -C "$3"
   for name in conffiles postinst postrm preinst shlibs symbols triggers; do cp "$2/libc6:amd64.$name" "$3/DEBIAN/$name"; done`;

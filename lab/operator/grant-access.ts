@@ -1,8 +1,8 @@
-/** How an administrator who sits at both machines lets proxroll into one that is no node. */
+/** This file gives proxroll ssh access to a machine outside the cluster, in the same way as an administrator would. */
 import { captureAsOperator, runAsOperatorOrThrow } from './terminal.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 
-/** @param name as the configuration calls it */
+/** Installs proxroll's public key on the machine and trusts the machine's host key. `name` is its name in proxroll's configuration. */
 export async function grantProxrollSshAccess(
   cluster: LabCluster,
   { name, address }: { readonly name: string; readonly address: string },

@@ -1,32 +1,41 @@
-/** proxroll on its node, the account it uses on the others, and an upgrade to find. */
+/** This file installs proxroll on the first node, creates its ssh account on all nodes, and publishes upgrades. */
 import { cp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { getFirstNodeAddress, runAsOperatorOrThrow } from './terminal.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 
 export interface InstallOptions {
-  /** Path of the package. */
+  /** The path of the proxroll package. */
   readonly deb: string;
-  /** Runs over this account instead of root's. */
+  /** The account that proxroll uses for ssh instead of root. */
   readonly sshUser?: string;
 }
 
-/** Installs the package by apt, and configures what this cluster needs. @param bring how the package gets to the node @throws Error when the lab cannot be made ready */
-export async function installProxroll(cluster: LabCluster, plan: InstallOptions, bring = installPackage): Promise<void> {
-  const [carrier] = cluster.nodes;
-  if (carrier === undefined) throw new Error('the lab has no host');
-  await bring(cluster, plan.deb, carrier.name);
+/**
+ * Installs proxroll on the first node and configures it for this cluster.
+ *
+ * @param installOnNode The function that installs the package.
+ * @throws Error if the installation fails.
+ */
+export async function installProxroll(cluster: LabCluster, plan: InstallOptions, installOnNode = installPackage): Promise<void> {
+  const [ownNode] = cluster.nodes;
+  if (ownNode === undefined) throw new Error('the lab has no host');
+  await installOnNode(cluster, plan.deb, ownNode.name);
   const config = [
     ...(plan.sshUser === undefined ? [] : [`ssh_user: ${plan.sshUser}`]),
-    // There is nowhere to move them to.
+    // A single node has no other node to move its guests to.
     ...(cluster.nodes.length === 1 ? ['guests:', '  default: shutdown'] : []),
   ];
-  if (config.length > 0) await writeFile(join(carrier.host.root, 'etc/proxroll/config.yaml'), `${config.join('\n')}\n`);
+  if (config.length > 0) await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), `${config.join('\n')}\n`);
   if (plan.sshUser !== undefined) await createSshUser(cluster, plan.sshUser);
   await runAsOperatorOrThrow(cluster, 'proxroll config check && proxroll --version && systemctl is-enabled proxroll-resume.service');
 }
 
-/** Installs the package by apt on one node, keeping its configuration. @throws Error when that fails */
+/**
+ * Installs the package with apt on one node and keeps the existing configuration.
+ *
+ * @throws Error if the installation fails.
+ */
 export async function installPackage(cluster: LabCluster, deb: string, node: string): Promise<void> {
   const name = basename(deb);
   await cp(deb, join(cluster.node(node).host.root, 'root', name));
@@ -37,7 +46,7 @@ export async function installPackage(cluster: LabCluster, deb: string, node: str
   );
 }
 
-/** The account on every node, with the sudo rules that proxroll prints, and root's own way in closed to all but the lab. */
+/** Creates the account on every node with the sudo rules that proxroll prints, and disables root logins for everyone except the lab. */
 async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
   const sudoers = await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll config sudoers');
   const key = await cluster.ssh.run(getFirstNodeAddress(cluster), 'cat /root/.ssh/id_rsa.pub');
@@ -49,7 +58,7 @@ async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
     await writeFile(join(host.root, `home/${user}/.ssh/authorized_keys`), key);
     await writeFile(join(host.root, 'etc/sudoers.d/proxroll'), sudoers, { mode: 0o440 });
     await writeFile(join(host.root, 'etc/ssh/sshd_config.d/lab.conf'), 'Match Address 10.99.0.1\n  PermitRootLogin yes\nMatch all\n');
-    // After a reload sshd refuses connections for a moment; a restart is over when it listens.
+    // sshd briefly refuses connections after a reload, whereas a restart returns only when it is listening again.
     await cluster.ssh.run(
       address,
       "sed -i 's/^PermitRootLogin.*/PermitRootLogin no/' /etc/ssh/sshd_config.d/proxmox.conf && systemctl restart ssh",
@@ -58,7 +67,7 @@ async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
   }
 }
 
-/** The new release, and the lists refreshed on every node as pve-daily-update does every night. */
+/** Publishes the new release and refreshes the package lists on every node, as pve-daily-update does each night. */
 export async function publishUpgrade(cluster: LabCluster): Promise<void> {
   await cluster.repository.publish('v2');
   await Promise.all(cluster.nodes.map(({ address }) => cluster.ssh.run(address, 'apt-get -q --error-on=any update')));

@@ -1,4 +1,4 @@
-/** From a trouble to the end of the run: what `proxroll status` says, and what an operator does at a pause. */
+/** This file reads `proxroll status` and handles pauses as an operator would, until the run ends. */
 import { z } from 'zod';
 import { getFirstNodeAddress, runAsOperator, captureAsOperator } from './terminal.ts';
 import { waitForServiceEnd } from './service.ts';
@@ -21,12 +21,12 @@ export type ReportedStatus = z.infer<typeof statusSchema>;
 
 export interface RunEndSummary {
   readonly phase: string;
-  /** Every pause on the way, in order. */
+  /** Every pause that occurred, in order. */
   readonly pauses: readonly ReportedPause[];
   readonly resumes: number;
 }
 
-/** `proxroll status --json`, of the node that carries the run unless another is named. */
+/** Returns the parsed output of `proxroll status --json`, by default from the node that runs proxroll. */
 export async function readProxrollStatus(cluster: LabCluster, node = 'pve1'): Promise<ReportedStatus> {
   const { stdout, stderr } = await cluster.ssh.try(cluster.node(node).address, 'proxroll status --json', 30_000);
   try {
@@ -37,42 +37,47 @@ export async function readProxrollStatus(cluster: LabCluster, node = 'pve1'): Pr
 }
 
 /**
- * Waits for the run to be over. At a pause it shows `proxroll status`, lets `repair` do what an operator would, and resumes.
- * @param most how often it may pause; then it stays as it is
+ * Waits for the run to end. At each pause it prints `proxroll status`, calls `repair`, and resumes.
+ *
+ * @param maxResumes After this many resumes, the run is left paused.
  */
 export async function resumeUntilFinished(
-  stage: ClusterFixture,
+  fixture: ClusterFixture,
   repair: (paused: ReportedPause) => Promise<void>,
-  most = 4,
+  maxResumes = 4,
 ): Promise<RunEndSummary> {
-  const { cluster } = stage;
+  const { cluster } = fixture;
   const pauses: ReportedPause[] = [];
   for (let resumes = 0; ; resumes += 1) {
     const { phase } = await waitForServiceEnd(cluster);
     const { paused } = await readProxrollStatus(cluster);
     if (paused !== undefined) pauses.push(paused);
-    if (phase === 'finished' || phase === 'abandoned' || resumes === most) return { phase, pauses, resumes };
+    if (phase === 'finished' || phase === 'abandoned' || resumes === maxResumes) return { phase, pauses, resumes };
     await runAsOperator(cluster, 'proxroll status');
     if (paused !== undefined) await repair(paused);
     await runAsOperator(cluster, 'proxroll resume');
   }
 }
 
-/** A repair for pauses that need none but time. */
+/** Does nothing. Use this for pauses that resolve themselves with time. */
 export function skipRepair(): Promise<void> {
   return Promise.resolve();
 }
 
-/** Types what a pause names for a node: `on pve1: COMMAND, then COMMAND; then: proxroll resume`. @throws Error when it names nothing */
+/**
+ * Runs the commands that a pause suggests in the form `on pve1: COMMAND, then COMMAND; then: proxroll resume`.
+ *
+ * @throws Error if the pause suggests no command.
+ */
 export async function runSuggestedRepair(cluster: LabCluster, { next }: ReportedPause): Promise<void> {
   const [, node, words] = /^on (\S+): (.+)[,;] then: proxroll resume$/.exec(next) ?? [];
   const command = words?.split(';')[0]?.replaceAll(', then ', ' && ');
   if (node === undefined || command === undefined) throw new Error(`this pause names no command to type: ${next}`);
-  // A person answers apt's question; here nobody does, so "yes" is piped in.
+  // There is no person to answer apt's question, so "yes" is piped in.
   await captureAsOperator(cluster, `yes | (export DEBIAN_FRONTEND=noninteractive; ${command})`, node);
 }
 
-/** `systemctl start` returns when systemd has it, whatever becomes of it. */
+/** Starts the service. This returns as soon as systemd has started it, without waiting for the run. */
 export async function startService(cluster: LabCluster): Promise<void> {
   await cluster.ssh.run(getFirstNodeAddress(cluster), 'systemctl start proxroll.service');
 }

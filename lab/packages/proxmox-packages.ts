@@ -1,7 +1,7 @@
 /**
- * What the lab's repository serves: packages with the real names and dependencies of Proxmox VE, holding just enough to be
- * installed, upgraded and counted. `v1` is preinstalled; `v2` is the upgrade, with a new kernel that makes a reboot due.
- * Versions are of the kind the real series have, not an exact copy of any day.
+ * These stub packages have the real names and dependencies of Proxmox VE, and just enough content to be installed and upgraded.
+ * `v1` is preinstalled. `v2` is the upgrade, and its new kernel requires a reboot. The version numbers are realistic but not an
+ * exact copy of any release.
  */
 import type { Suite } from '../suite.ts';
 
@@ -18,15 +18,15 @@ export interface DebianPackage {
   readonly version: string;
   readonly depends?: readonly string[];
   readonly conflicts?: readonly string[];
-  /** Further lines of its control file. */
+  /** Additional lines for the control file. */
   readonly control?: readonly string[];
   readonly files?: readonly PackageFile[];
-  /** Path and target. */
+  /** The symbolic links that the package contains. */
   readonly links?: readonly (readonly [path: string, target: string])[];
   readonly conffiles?: readonly string[];
-  /** Shell lines run when it is configured on a booted host. */
+  /** Shell commands that postinst runs only on a booted host. */
   readonly configure?: string;
-  /** Shell lines run when it is configured anywhere. */
+  /** Shell commands that postinst always runs, even in a chroot. */
   readonly always?: string;
 }
 
@@ -98,18 +98,18 @@ const versions: Readonly<Record<Suite, Readonly<Record<ReleaseName, Versions>>>>
   },
 };
 
-/** The kernel a host of this release runs, as `uname -r` says it. */
+/** Returns the kernel of a release as `uname -r` prints it. */
 export function getKernelRelease(suite: Suite, release: ReleaseName): string {
   return `${versions[suite][release].kernel}-pve`;
 }
 
-/** The name of the folder on hosts that holds what stands in for Proxmox's own programs. */
+/** This folder on each host contains the stubs of the Proxmox programs. */
 const labFolder = '/usr/local/lib/proxroll-lab';
 
-/** Answered by the lab's cluster over a socket. */
+/** This program forwards its arguments to the simulated cluster over a socket. */
 const client = `${labFolder}/client`;
 
-/** All packages of one release, the kernel's own among them. */
+/** Returns all packages of one release, including the kernel. */
 export function listProxmoxPackages(suite: Suite, release: ReleaseName): readonly DebianPackage[] {
   const version = versions[suite][release];
   const series = version.kernel.split('.').slice(0, 2).join('.');
@@ -136,7 +136,7 @@ export function listProxmoxPackages(suite: Suite, release: ReleaseName): readonl
         ['/usr/bin/pvesh', client],
         ['/usr/bin/pvesr', client],
       ],
-      // As the real one: the daemons take the new code while what they started goes on.
+      // As in the real package, the daemons reload while the tasks that they started keep running.
       configure: 'sleep 1\nsystemctl try-reload-or-restart pvedaemon pveproxy pvestatd pvescheduler',
     },
     { name: 'qemu-server', version: version.qemuServer, depends: ['pve-qemu-kvm'], links: [['/usr/sbin/qm', client]] },
@@ -185,7 +185,7 @@ export function listProxmoxPackages(suite: Suite, release: ReleaseName): readonl
       name: kernelPackage,
       version: version.kernel,
       files: [{ path: `/boot/vmlinuz-${version.kernel}-pve`, text: `kernel ${version.kernel}-pve\n` }],
-      // The initrd is made, not shipped, as update-initramfs does.
+      // The initrd is generated during installation, as update-initramfs would do.
       always: `echo initrd >/boot/initrd.img-${version.kernel}-pve`,
     },
     {
@@ -232,7 +232,7 @@ function buildExecutableFile(path: string, text: string): PackageFile {
   return { path, text, executable: true };
 }
 
-/** Honest about what dpkg has and what has booted; the hash is made up. */
+/** This stub prints the version that is really installed and the running kernel. The commit hash is made up. */
 const pveversion = `#!/bin/sh
 version=$(dpkg-query -W -f='\${Version}' pve-manager)
 echo "pve-manager/$version/0123456789abcdef (running kernel: $(uname -r))"

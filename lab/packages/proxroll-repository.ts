@@ -1,4 +1,7 @@
-/** proxroll from a signed repository of its own, as `./build.sh repository` makes it, and a later version of it to find there. */
+/**
+ * This file serves proxroll from a signed repository like the one that `./build.sh repository` creates, and builds a newer
+ * version to upgrade to.
+ */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
@@ -12,7 +15,7 @@ import type { Verdict } from '../verification/verdict.ts';
 
 const script = new URL('../../debian/make-repository', import.meta.url).pathname;
 
-/** Puts a package into the repository. @returns the source entry for a node */
+/** Adds a package to the repository and returns the apt source entry for it. */
 export async function publishProxrollPackage(cluster: LabCluster, deb: string): Promise<string> {
   const folder = join(cluster.repository.folder, 'proxroll');
   const { path } = await prepareTools();
@@ -37,7 +40,7 @@ export interface NewerPackage {
   readonly version: string;
 }
 
-/** The same program under a later version. */
+/** Repacks the proxroll package with a higher version number. */
 export async function buildNewerProxrollPackage(cluster: LabCluster, deb: string): Promise<NewerPackage> {
   const tree = join(cluster.folder, 'later');
   await run(['dpkg-deb', '--raw-extract', deb, tree]);
@@ -56,20 +59,26 @@ export async function buildNewerProxrollPackage(cluster: LabCluster, deb: string
   return { deb: later, version };
 }
 
-/** What must be true after a run in which proxroll came in a later version. @param enabled whether `systemctl enable proxroll` was typed before */
+/**
+ * Verifies a run during which proxroll upgraded itself.
+ *
+ * @param enabled Whether `systemctl enable proxroll` was run beforehand.
+ */
 export async function verifyProxrollUpgradedItself(
   cluster: LabCluster,
   { version }: NewerPackage,
   enabled: boolean,
 ): Promise<readonly Verdict[]> {
-  const carrier = cluster.node('pve1');
-  const installed = (await cluster.ssh.run(carrier.address, "dpkg-query -W -f='${Version}' proxroll")).trim();
-  const { stdout: timer } = await cluster.ssh.try(carrier.address, 'systemctl is-enabled proxroll.timer');
-  const carriedBy = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
+  const ownNode = cluster.node('pve1');
+  const installed = (await cluster.ssh.run(ownNode.address, "dpkg-query -W -f='${Version}' proxroll")).trim();
+  const { stdout: timer } = await cluster.ssh.try(ownNode.address, 'systemctl is-enabled proxroll.timer');
+  const resumedByVersions = (await readLatestJournalEntries(ownNode)).flatMap(({ event }) =>
+    event.type === 'run.resumed' ? [event.version] : [],
+  );
   const wanted = enabled ? 'enabled' : 'disabled';
   return [
     createVerdict('the run has upgraded proxroll from its own repository', installed === version ? [] : [installed]),
-    createVerdict('the new version has carried the run to its end', carriedBy.at(-1) === version ? [] : carriedBy),
+    createVerdict('the new version has carried the run to its end', resumedByVersions.at(-1) === version ? [] : resumedByVersions),
     createVerdict(`the weekly timer is still ${wanted}`, timer.trim() === wanted ? [] : [timer.trim()]),
   ];
 }

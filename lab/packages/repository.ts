@@ -1,6 +1,6 @@
 /**
- * A real package repository, made by dpkg-deb and apt-ftparchive and served over HTTP at the switch. Publishing the upgrade is
- * adding packages and writing the index anew.
+ * This is a real apt repository, built with dpkg-deb and apt-ftparchive and served over HTTP from the switch's address. An
+ * upgrade is published by adding packages and rewriting the index.
  */
 import { createReadStream } from 'node:fs';
 import { chmod, cp, mkdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
@@ -25,7 +25,10 @@ export class LabAptRepository {
     private readonly tools: LabTools,
   ) {}
 
-  /** The source entry of the hosts: the lab's packages, and an empty Debian, as a node has both. In the form each release writes. */
+  /**
+   * The hosts' apt sources, in the format of their release. Like a real node they have a Proxmox and a Debian source, but the
+   * latter is empty.
+   */
   get sources(): { readonly path: string; readonly text: string } {
     const entries = [
       [`http://${switchAddress}/debian`, 'main'],
@@ -39,12 +42,12 @@ export class LabAptRepository {
     return { path: '/etc/apt/sources.list.d/proxmox.sources', text: stanzas.join('\n') };
   }
 
-  /** Adds a release's packages and writes the index. @returns the archives made */
+  /** Adds a release's packages, rewrites the index, and returns the paths of the .deb files. */
   publish(release: ReleaseName): Promise<readonly string[]> {
     return this.add(listProxmoxPackages(this.suite, release));
   }
 
-  /** Adds packages and writes the index. @returns the archives made */
+  /** Builds and adds packages, rewrites the index, and returns the paths of the .deb files. */
   async add(packages: readonly DebianPackage[]): Promise<readonly string[]> {
     const pool = join(this.folder, 'debian/pve/pool');
     await mkdir(pool, { recursive: true });
@@ -55,7 +58,7 @@ export class LabAptRepository {
     return archives;
   }
 
-  /** Adds an archive that is made already, and writes the index. */
+  /** Adds an existing .deb file and rewrites the index. */
   async take(archive: string): Promise<void> {
     await cp(archive, join(this.folder, 'debian/pve/pool', basename(archive)));
     await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'pool', 'Proxmox');
@@ -66,7 +69,7 @@ export class LabAptRepository {
       const path = join(this.folder, normalize(decodeURIComponent(request.url ?? '/')));
       stat(path).then(
         ({ size }) => {
-          // No modification time on purpose: an index published within the second of the last one would be taken for the same.
+          // Last-Modified is omitted on purpose, or apt would miss an index that was published in the same second as the previous one.
           response.writeHead(200, { 'content-length': size });
           if (request.method === 'HEAD') response.end();
           else createReadStream(path).pipe(response);
@@ -100,7 +103,7 @@ export class LabAptRepository {
   }
 }
 
-/** @returns the path of the archive */
+/** Builds a package and returns the path of its .deb file. */
 async function buildDebArchive(spec: DebianPackage, pool: string, scratch: string): Promise<string> {
   await rm(scratch, { recursive: true, force: true });
   const control = join(scratch, 'DEBIAN');
@@ -144,15 +147,15 @@ function formatPostinst(spec: DebianPackage): string {
   return `${spec.always ?? ''}\n${configure}${formatFailureHook(spec)}${formatLogCommand(spec, 'done')}`;
 }
 
-/** Packages whose names stand in this file on a host cannot be configured there. */
+/** The postinst script of a package fails if the package's name is listed in this file on the host. */
 export const failingPackagesFile = '/etc/proxroll-lab-failing';
 
 function formatFailureHook({ name }: DebianPackage): string {
-  const said = `${name}: the lab makes this script fail`;
-  return `if [ "$1" = configure ] && grep -sqx '${name}' ${failingPackagesFile}; then echo '${said}' >&2; exit 1; fi\n`;
+  const message = `${name}: the lab makes this script fail`;
+  return `if [ "$1" = configure ] && grep -sqx '${name}' ${failingPackagesFile}; then echo '${message}' >&2; exit 1; fi\n`;
 }
 
-/** The lab's own record of when a package changed, in milliseconds: the order of nodes is proved by it. */
+/** Returns a shell command that logs when the package changed. The proofs use this log to verify the order of the nodes. */
 function formatLogCommand(spec: DebianPackage, what: 'begins' | 'done'): string {
   const log = '/var/log/proxroll-lab/packages.log';
   return `if [ -d /var/log/proxroll-lab ]; then echo "$(date +%s%3N) ${spec.name} ${spec.version} ${what}" >>${log}; fi\n`;

@@ -1,6 +1,7 @@
 /**
- * The proof `page`: a plan is approved in the browser and carried out by the timer, the run is paused and resumed there, and the page comes back by
- * itself after the reboot of its own node. What faces the network can read nothing but runs, and write nothing.
+ * The `page` proof approves a plan in the browser, lets the timer execute it, and pauses and resumes the run there. The page
+ * must come back by itself after its node reboots. The process that faces the network may read only runs and plans, and may
+ * write nothing.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +18,6 @@ import { createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
 import { createPageVisitor } from './visitor.ts';
 
-/** @returns every obligation with whether it held */
 export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`page, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
@@ -29,7 +29,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   await writeFile(join(root, 'etc/proxroll/config.yaml'), `timer: approved-plans\n${nodes === 1 ? 'guests: { default: shutdown }\n' : ''}`);
   await installFakePvedaemon(cluster, root);
   await runAsOperatorOrThrow(cluster, 'systemctl start proxroll.timer && proxroll page on');
-  const power = joinLines((await captureAsOperator(cluster, sandboxProbeScript)).stdout);
+  const sandboxAccess = joinLines((await captureAsOperator(cluster, sandboxProbeScript)).stdout);
 
   const anna = createPageVisitor(getFirstNodeAddress(cluster), 'anna@pam');
   const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
@@ -70,29 +70,32 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     await captureAsOperator(cluster, 'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket')
   ).stdout.trim();
 
-  const says = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
+  const findMismatch = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
-    createVerdict('what faces the network reads runs and plans alone, and writes nothing', says(power, /^reads runs; 9 refused; 0 open$/)),
+    createVerdict(
+      'what faces the network reads runs and plans alone, and writes nothing',
+      findMismatch(sandboxAccess, /^reads runs; 9 refused; 0 open$/),
+    ),
     createVerdict(
       'the sandboxed root process sets and ends a hold',
-      says(holds, /^The timer starts no runs .*; The hold on the cluster was released/),
+      findMismatch(holds, /^The timer starts no runs .*; The hold on the cluster was released/),
     ),
     createVerdict('an account with one node sees only that node, and cannot start', [
-      ...says(partialPlan, /<b>pve1<\/b>/),
+      ...findMismatch(partialPlan, /<b>pve1<\/b>/),
       ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),
     ]),
-    createVerdict('a plan was approved on the page', says(approved, /The plan is approved/)),
-    createVerdict('the timer carried it out', says(log, /began on pve1 .* by the timer/)),
+    createVerdict('a plan was approved on the page', findMismatch(approved, /The plan is approved/)),
+    createVerdict('the timer carried it out', findMismatch(log, /began on pve1 .* by the timer/)),
     ...(nodes === 1
       ? []
       : [
           createVerdict('the run was paused and resumed on the page, by name', [
-            ...says(resumed, /^The run continues/),
-            ...says(log, /resumed by anna@pam/),
+            ...findMismatch(resumed, /^The run continues/),
+            ...findMismatch(log, /resumed by anna@pam/),
           ]),
         ]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    createVerdict('the page came back by itself after the reboot of its node, and shows the end', says(last, /finished|patched/)),
+    createVerdict('the page came back by itself after the reboot of its node, and shows the end', findMismatch(last, /finished|patched/)),
     createVerdict('turned off, it leaves nothing open', left === 'inactive' ? [] : [left]),
   ];
   printSection(
@@ -107,7 +110,7 @@ function joinLines(text: string): string {
   return text.trim().replaceAll('\n', '; ');
 }
 
-/** It answers about logins as Proxmox VE's own, and is restarted with each upgrade like that one. */
+/** Installs a fake pvedaemon that answers login requests like the real one, and is also restarted by each upgrade. */
 async function installFakePvedaemon(cluster: LabCluster, root: string): Promise<void> {
   const source = await readFile(new URL('../../test/web/fake-proxmox-login.ts', import.meta.url), 'utf8');
   const { code } = await transform(source, { loader: 'ts', format: 'esm' });
@@ -129,7 +132,7 @@ systemctl daemon-reload && systemctl restart pvedaemon`,
   );
 }
 
-/** As the page's own user, in the mounts and without the powers of its process. */
+/** This script tries to read and write files as the page's user, in the namespaces of its process and without any capabilities. */
 const sandboxProbeScript = `pid=$(systemctl show -p MainPID --value proxroll-page)
 inside() { nsenter -t "$pid" -m -n -i setpriv --reuid proxroll-page --regid proxroll-page --clear-groups --bounding-set=-all --no-new-privs -- "$@" 2>/dev/null; }
 mkdir -p /var/lib/proxroll/ssh && echo secret >/var/lib/proxroll/ssh/id && echo secret >/var/lib/proxroll/request.env
@@ -141,7 +144,7 @@ try cat /etc/pve/local/pve-ssl.key; try ls /etc/pve/priv; try touch /var/lib/pro
 rm -r /var/lib/proxroll/ssh /var/lib/proxroll/request.env
 echo "$refused refused"; echo "$open open"`;
 
-/** The timer is due in a moment. */
+/** This script makes the timer fire in two seconds. */
 const triggerTimerScript = `mkdir -p /etc/systemd/system/proxroll.timer.d
 printf '[Timer]\\nOnCalendar=\\nOnActiveSec=2\\nAccuracySec=1s\\n' >/etc/systemd/system/proxroll.timer.d/lab.conf
 systemctl daemon-reload && systemctl restart proxroll.timer`;

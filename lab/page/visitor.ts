@@ -1,13 +1,13 @@
-/** A person with a browser without scripts: opens the page of a host, and presses its buttons. */
+/** A visitor acts like a person whose browser has no JavaScript: it opens the web page and submits its forms. */
 import { request } from 'node:https';
 import { createTicket } from '../../test/web/fake-proxmox-login.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 
 export interface PageVisitor {
-  /** @returns the page, or nothing while it does not answer */
+  /** Returns the page's HTML, or `undefined` if the server does not answer. */
   open(path: string): Promise<string | undefined>;
-  /** Waits for the button and presses it once. @returns what the page answers */
-  press(path: string, wish: string, deadlineMs?: number): Promise<string>;
+  /** Waits for a button to appear, presses it once, and returns the page's response. */
+  press(path: string, action: string, deadlineMs?: number): Promise<string>;
 }
 
 export function createPageVisitor(address: string, name: string): PageVisitor {
@@ -33,17 +33,17 @@ export function createPageVisitor(address: string, name: string): PageVisitor {
     });
   return {
     open: (path) => send(path),
-    press: async (path, wish, deadlineMs = 60_000) => {
-      const fields = await pollUntil(`the button ${wish} at ${path}`, deadlineMs, async () => {
-        const [, form = ''] = new RegExp(`<form id="do-${wish}"[^>]*>([^]*?)</form>`).exec((await send(path)) ?? '') ?? [];
+    press: async (path, action, deadlineMs = 60_000) => {
+      const fields = await pollUntil(`the button ${action} at ${path}`, deadlineMs, async () => {
+        const [, form = ''] = new RegExp(`<form id="do-${action}"[^>]*>([^]*?)</form>`).exec((await send(path)) ?? '') ?? [];
         const inputs = [...form.matchAll(/name="([^"]*)" value="([^"]*)"/g)];
         if (inputs.length === 0) return undefined;
         return new URLSearchParams(Object.fromEntries(inputs.map(([, field = '', value = '']) => [field, value])));
       });
       const answer = (await send('/wish', fields.toString())) ?? 'no answer';
-      const said = /<h1 id="answer">([^<]*)<\/h1>\s*<p>([^<]*)/.exec(answer)?.slice(1).join(' ').trim() ?? answer;
-      console.log(`${name} presses ${wish}: ${said}`);
-      return said;
+      const output = /<h1 id="answer">([^<]*)<\/h1>\s*<p>([^<]*)/.exec(answer)?.slice(1).join(' ').trim() ?? answer;
+      console.log(`${name} presses ${action}: ${output}`);
+      return output;
     },
   };
 }

@@ -1,10 +1,10 @@
-/** Guests of the proof `patching`, each with the trouble that it is given and what has to become of it in two runs. */
+/** This file lists the guests of the `patching` proof, with the fault that each one has and its expected state after each of two runs. */
 import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
 import { failingPackagesFile } from '../packages/repository.ts';
 import type { ReleaseName } from '../packages/proxmox-packages.ts';
 import { slowUpgradeFile, shopStaysDownFile } from './packages.ts';
 
-/** What it has and serves with afterwards, and how often it was switched on by then. */
+/** The release that a guest must have installed and serve, and how often it must have booted. */
 export interface ExpectedGuestState {
   readonly release: ReleaseName;
   readonly boots: number;
@@ -12,18 +12,18 @@ export interface ExpectedGuestState {
 
 export interface GuestPatchingCase {
   readonly spec: GuestSpec;
-  /** In MiB; as large as the machine's when missing. */
+  /** The disk size in MiB. By default the guest shares the disk of the lab's machine. */
   readonly disk?: number;
-  /** Run in it before the first run, and before the second one, once its trouble is over. */
+  /** `before` runs in the guest before the first run. `mended` removes the fault before the second run. */
   readonly before?: string;
   readonly mended?: string;
   readonly first: ExpectedGuestState;
   readonly second: ExpectedGuestState;
-  /** What is told of it after the first run. */
+  /** A pattern that the report of the first run must match. */
   readonly told?: RegExp;
-  /** It has no agent, and is reached over ssh. */
+  /** Whether the guest has no agent and is reached over ssh. */
   readonly overSsh?: true;
-  /** Whether it is in the proof of a lone node too, which takes two minutes. */
+  /** Whether the guest is also part of the short single-node variant. */
   readonly short?: true;
 }
 
@@ -33,7 +33,7 @@ const vm = (on: string, name: string): GuestSpec => ({ on, name, memoryBytes, co
 const patchedAndRestarted = { release: 'v2', boots: 2 } as const;
 
 export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
-  // What a container gets when its C library was replaced.
+  // A container has these files after its C library was replaced.
   110: {
     spec: ct('pve1', 'dns1'),
     before: 'echo libc6 >/run/reboot-required.pkgs; touch /run/reboot-required',
@@ -48,7 +48,7 @@ export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
     second: patchedAndRestarted,
     short: true,
   },
-  // Started once more for the way back.
+  // The rollback causes one additional boot.
   130: {
     spec: vm('pve3', 'mail'),
     before: `echo shop >${failingPackagesFile}`,
@@ -68,7 +68,7 @@ export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
   },
   150: {
     spec: ct('pve1', 'full'),
-    // Its journal takes some of what is left, and apt needs a little to tell what is pending.
+    // Some space stays free, because the system journal uses part of it and apt needs a little to list pending upgrades.
     disk: 128,
     before: 'head -c 118M /dev/zero >/var/ballast',
     mended: 'rm /var/ballast',
@@ -80,5 +80,5 @@ export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
   180: { spec: vm('pve1', 'wiki'), first: patchedAndRestarted, second: patchedAndRestarted },
 };
 
-/** The configuration does not name it. */
+/** This guest is not in proxroll's configuration, so it must not be patched. */
 export const unconfiguredGuest = { vmid: 170, spec: ct('pve3', 'stranger') } as const;

@@ -1,6 +1,6 @@
 /**
- * A VM that is one: Debian with its own kernel and its own `qemu-guest-agent` in QEMU, without hardware support. What proxroll runs in it goes
- * through that agent, which is replaced by the very upgrade that it began.
+ * This file runs a real VM: Debian with its own kernel and `qemu-guest-agent`, in QEMU without hardware acceleration. proxroll
+ * runs its commands through that agent, including the upgrade that replaces the agent.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -25,7 +25,7 @@ const agent = 'qemu-guest-agent';
 const included = ['linux-image-cloud-amd64', 'initramfs-tools', agent, 'systemd-sysv', 'udev', 'dbus', 'iproute2', 'procps', 'apt-utils'];
 const diskBytes = 1536 * 1024 * 1024;
 
-/** Its disk, kernel and initrd, and the archive of the agent. Needs the network the first time. */
+/** Returns a cached folder with the VM's disk, kernel and initrd, and the agent's .deb file. The first call needs network access. */
 export async function prepareEmulatedVmDisk(suite: Suite, tools: LabTools): Promise<string> {
   await prepareEmulatorTools(suite);
   const folder = join(cacheFolder, `vm-${suite}-${hashOf([suite, ...included, `${diskBytes}`])}`);
@@ -49,7 +49,7 @@ export async function prepareEmulatedVmDisk(suite: Suite, tools: LabTools): Prom
   const archives = join(fresh, 'archives');
   await mkdir(archives);
   await downloadSuitePackages(archives, suite, [agent]);
-  // Hosts of the lab are entered by its own key; this one only by its agent.
+  // Unlike the lab's hosts, this VM has no ssh key and is reached only through its agent.
   await rm(join(root, 'etc/apt/sources.list'), { force: true });
   await run(['mke2fs', '-q', '-t', 'ext4', '-d', root, join(fresh, 'disk'), `${diskBytes / 1024}`]);
   await rm(root, { recursive: true });
@@ -57,7 +57,7 @@ export async function prepareEmulatedVmDisk(suite: Suite, tools: LabTools): Prom
   return folder;
 }
 
-/** Debian's own agent under a later version, for the lab's repository. @returns that version */
+/** Repacks Debian's guest agent with a higher version, publishes it, and returns that version. */
 export async function publishNewerGuestAgent(disk: string, folder: string, repository: LabAptRepository): Promise<string> {
   const archives = join(disk, 'archives');
   const archive = (await readdir(archives)).find((name) => name.startsWith(`${agent}_`));
@@ -79,7 +79,10 @@ export class EmulatedVm implements GuestOperatingSystem {
   #machine: ChildProcess | undefined;
   #power: Promise<void> = Promise.resolve();
 
-  /** @param folder of its own, with its disk @param socket of its agent */
+  /**
+   * @param folder The folder for this VM's copy of the disk.
+   * @param socket The path of the guest agent's socket.
+   */
   constructor(
     readonly guest: SimGuest,
     private readonly folder: string,
@@ -98,7 +101,7 @@ export class EmulatedVm implements GuestOperatingSystem {
     await run(['debugfs', '-w', '-f', script, join(this.folder, 'disk')]);
   }
 
-  /** @returns when its agent answers */
+  /** Starts the VM and resolves when its agent answers. */
   switchOn(): Promise<void> {
     return this.#next(async () => {
       this.boots++;
@@ -112,26 +115,26 @@ export class EmulatedVm implements GuestOperatingSystem {
         ...['-chardev', `socket,id=agent,path=${this.socket},server=on,wait=off`],
         ...['-device', 'virtserialport,chardev=agent,name=org.qemu.guest_agent.0'],
       ];
-      const screen = await open(join(this.folder, 'screen'), 'a');
-      this.#machine = spawn(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, stdio: ['ignore', screen.fd, screen.fd] });
-      this.#machine.once('exit', () => void screen.close());
+      const outputFile = await open(join(this.folder, 'screen'), 'a');
+      this.#machine = spawn(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, stdio: ['ignore', outputFile.fd, outputFile.fd] });
+      this.#machine.once('exit', () => void outputFile.close());
       await pollUntil(`an answer from the agent of ${this.guest.title}`, 300_000, async () =>
         (await this.#ask('guest-ping')) === undefined ? undefined : true,
       );
     });
   }
 
-  /** @returns when it is off */
+  /** Shuts the VM down and resolves when it is off. */
   switchOff(): Promise<void> {
     return this.#next(async () => {
       const machine = this.#machine;
       if (machine === undefined || machine.exitCode !== null) return;
       const ended = new Promise((resolve) => machine.once('exit', resolve));
-      // Like a plug that is pulled, should it not end by itself.
-      const plug = globalThis.setTimeout(() => machine.kill('SIGKILL'), 120_000);
+      // The VM is killed if it does not shut down by itself.
+      const killTimer = globalThis.setTimeout(() => machine.kill('SIGKILL'), 120_000);
       await this.#ask('guest-shutdown');
       await ended;
-      clearTimeout(plug);
+      clearTimeout(killTimer);
     });
   }
 
@@ -153,7 +156,7 @@ export class EmulatedVm implements GuestOperatingSystem {
     }
   }
 
-  /** @returns nothing when the agent does not answer within the time that Proxmox VE gives it */
+  /** Returns the agent's reply, or `undefined` if it does not answer within the time that Proxmox VE allows. */
   async #ask(execute: string, more?: Readonly<Record<string, unknown>>): Promise<unknown> {
     const socket = connect(this.socket);
     try {
@@ -182,23 +185,23 @@ interface GuestExecStatus {
   readonly 'err-data'?: string;
 }
 
-/** What an earlier question left unread is dropped by the number that `guest-sync` gives back. */
+/** Sends a request to the agent. Unread replies to earlier requests are skipped until `guest-sync` echoes this request's id. */
 async function queryGuestAgent(socket: Socket, question: object): Promise<unknown> {
   const id = randomBytes(4).readUInt32BE() >>> 1;
-  const tooLate = destroySocketAfter(socket, 10_000);
+  const timeout = destroySocketAfter(socket, 10_000);
   try {
     socket.write(`${JSON.stringify({ execute: 'guest-sync', arguments: { id } })}\n`);
     let synced = false;
     for await (const line of createInterface({ input: socket })) {
-      const said = JSON.parse(line.replace(/^[^{]*/, '')) as { readonly return?: unknown; readonly error?: unknown };
-      if (synced) return said.return;
-      if (said.return !== id) continue;
+      const reply = JSON.parse(line.replace(/^[^{]*/, '')) as { readonly return?: unknown; readonly error?: unknown };
+      if (synced) return reply.return;
+      if (reply.return !== id) continue;
       synced = true;
       socket.write(`${JSON.stringify(question)}\n`);
     }
     throw new Error('the agent hung up');
   } finally {
-    clearTimeout(tooLate);
+    clearTimeout(timeout);
   }
 }
 

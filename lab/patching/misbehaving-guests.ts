@@ -1,6 +1,6 @@
 /**
- * Guests that answer with nonsense: without an end, too long, binary, with options, commands and terminal codes in the place of names. Programs in
- * them lie, so it comes through the tools of the node, as from any guest.
+ * These guests return malformed output: endless, too long, binary, or with options, commands and terminal codes in place of
+ * names. Programs inside the guests are replaced, so the output reaches proxroll through the node's usual tools.
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,17 +12,17 @@ import type { BootedGuestSystem } from './systems.ts';
 
 interface MisbehavingGuest {
   readonly spec: GuestSpec;
-  /** Shell texts in the place of its programs, by path. */
+  /** The shell scripts that replace the guest's programs, by path. */
   readonly lies: Readonly<Record<string, string>>;
 }
 
-/** Would be there if a node took a guest's words for options, or for a command. */
+/** This file would appear if a node treated a guest's output as options or as a command. */
 const injectionMarkerFile = '/root/nonsense-was-run';
 
-/** What proxroll asks a guest that it does not know yet. */
+/** proxroll runs these programs when it first inspects a guest. */
 const queriedPrograms = ['apt-config', 'apt-get', 'cat', 'date', 'df', 'dpkg', 'dpkg-query', 'ip', 'ss', 'stat', 'systemctl'];
 
-/** Commands of ours look there first; what the guest needs to boot names the path of its programs. */
+/** proxroll's commands look in /usr/local/sbin first. The guest can still boot, because its units use full paths. */
 const overridePrograms = (names: readonly string[], text: string) =>
   Object.fromEntries(names.map((name) => [`usr/local/sbin/${name}`, text]));
 
@@ -36,7 +36,7 @@ const maliciousNames = `--root=/\n-oDir::Bin::dpkg=${injectionMarkerFile}\n$(tou
 export const misbehavingGuests: Readonly<Record<number, MisbehavingGuest>> = {
   190: { spec: ct('endless'), lies: overridePrograms(queriedPrograms, `exec yes 'Inst a (1'`) },
   200: { spec: vm('long'), lies: overridePrograms(['apt-get'], `head -c 20000000 /dev/zero | tr '\\0' x`) },
-  // There is no shell to be had in it.
+  // This guest has no working shell.
   210: { spec: ct('binary'), lies: { 'usr/bin/sh': 'exec head -c 300000 /dev/urandom' } },
   220: {
     spec: ct('options'),
@@ -49,7 +49,7 @@ Inst a [1] (2;touch\${IFS}${injectionMarkerFile} Debian:13/stable [all])
 END`,
     ),
   },
-  // Sane until its turn, in which apt fails with a flood of words.
+  // This guest behaves normally until its upgrade, in which apt fails with a flood of output.
   230: {
     spec: ct('turncoat'),
     lies: {
@@ -66,7 +66,7 @@ exec /usr/bin/apt-get "$@"`,
   },
 };
 
-/** From now on it lies. */
+/** Replaces the guest's programs with the misbehaving ones. */
 export async function installMisbehavingPrograms({ host }: BootedGuestSystem, { lies }: MisbehavingGuest): Promise<void> {
   for (const [path, text] of Object.entries(lies)) {
     await rm(join(host.root, path), { force: true });
@@ -74,7 +74,7 @@ export async function installMisbehavingPrograms({ host }: BootedGuestSystem, { 
   }
 }
 
-/** @returns whether all guests are told of beside them, in words that people can read */
+/** Verifies that `proxroll guests` lists the misbehaving guests in short, readable output. */
 export async function verifyMisbehavingGuestsListed(cluster: LabCluster): Promise<Verdict> {
   const { exitCode, stdout } = await captureAsOperator(cluster, 'proxroll guests');
   const missing = Object.values(misbehavingGuests).filter(({ spec }) => !stdout.includes(spec.name ?? ''));
@@ -95,7 +95,11 @@ export interface ContainmentResult {
   readonly verdicts: readonly Verdict[];
 }
 
-/** What they have left on the nodes. @param memoryMib what the service had at most */
+/**
+ * Verifies that the misbehaving guests left nothing on the nodes and did not bloat proxroll.
+ *
+ * @param memoryMib The service's peak memory use.
+ */
 export async function verifyMisbehaviorContained(cluster: LabCluster, memoryMib: number): Promise<ContainmentResult> {
   const kib = async (script: string) => Number(await cluster.ssh.run(getFirstNodeAddress(cluster), script));
   const kept = await kib('du -sk /var/lib/proxroll | cut -f1');
@@ -103,7 +107,7 @@ export async function verifyMisbehaviorContained(cluster: LabCluster, memoryMib:
   const logged = await kib(`journalctl --no-pager --output=export | wc -c | awk '{ print int($1 / 1024) }'`);
   const left = await Promise.all(
     cluster.nodes.map(async ({ name, address }) => {
-      // Not to be found by its own words. What corosync shares with its clients is not ours.
+      // The brackets keep pgrep from matching its own command line. The qb-* files in /dev/shm belong to corosync.
       const { stdout } = await cluster.ssh.try(
         address,
         `ls -d ${injectionMarkerFile} 2>/dev/null; pgrep -fa '[l]xc-attach|[.]qga'; ls /dev/shm | grep -v ^qb-`,

@@ -1,6 +1,6 @@
 /**
- * The proof `systems`: a VM in QEMU behind the agent that Debian ships, whose upgrade replaces that agent, through which it was begun; and a
- * container that the real `dnf` looks after.
+ * The `systems` proof patches a VM in QEMU through Debian's guest agent, which that upgrade replaces, and a container that uses
+ * the real `dnf`.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +27,6 @@ import type { LabRun } from '../isolation/lab-run.ts';
 import type { Suite } from '../suite.ts';
 import type { Verdict } from '../verification/verdict.ts';
 
-/** @returns every obligation with whether it held */
 export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): Promise<readonly Verdict[]> {
   printHeading(`a VM behind its real agent, and a guest with dnf, ${suite}`);
   const tools = await prepareTools();
@@ -54,26 +53,29 @@ export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): P
   const config = `guests:\n  patch:\n    180: vm\n    190: cloud\n`;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   const startedMs = Date.now();
-  // Nobody waits for it here: who asks too early is told that its agent does not run yet.
-  const on = Promise.all([system.switchOn(), fedora.switchOn()]);
+  // The boot is not awaited yet, so that `proxroll guests` runs while the agent is still down.
+  const booting = Promise.all([system.switchOn(), fedora.switchOn()]);
   await runAsOperator(cluster, 'proxroll guests');
-  await on;
+  await booting;
   const bootedMs = Date.now() - startedMs;
-  const inside = async (script: string) => {
+  const runInVm = async (script: string) => {
     const ended = await runThroughGuestAgent(system, ['/bin/sh', '-c', script], { stdin: '', killed: new AbortController().signal });
     return `${ended?.stdout.toString() ?? ''}`.trim();
   };
-  const before = await inside('systemctl show --property=MainPID --value qemu-guest-agent; uname -r');
-  await inside('touch /run/reboot-required; echo libc6 >/run/reboot-required.pkgs');
+  const before = await runInVm('systemctl show --property=MainPID --value qemu-guest-agent; uname -r');
+  await runInVm('touch /run/reboot-required; echo libc6 >/run/reboot-required.pkgs');
   await cluster.ssh.run(fedora.address, publishRpmUpgradeScript);
   await runAsOperatorOrThrow(cluster, 'proxroll guests');
   const ended = await runServiceToEnd(cluster);
   const verdicts = [
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    createVerdict('its agent is the new one', (await inside("dpkg-query -W -f='${Version}' qemu-guest-agent")) === version ? [] : [before]),
+    createVerdict(
+      'its agent is the new one',
+      (await runInVm("dpkg-query -W -f='${Version}' qemu-guest-agent")) === version ? [] : [before],
+    ),
     createVerdict(
       'its packages are whole',
-      (await inside('dpkg --audit; apt-get -s dist-upgrade | grep ^Inst')).split('\n').filter((line) => line !== ''),
+      (await runInVm('dpkg --audit; apt-get -s dist-upgrade | grep ^Inst')).split('\n').filter((line) => line !== ''),
     ),
     createVerdict(
       'dnf has installed what its repository has',

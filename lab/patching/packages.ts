@@ -1,11 +1,14 @@
-/** What guests of the lab run: a shop that answers on a port with its version, and a kernel of Debian. `v1` is installed, `v2` the upgrade. */
+/**
+ * The lab's guests run a "shop" service that answers with its version, and have a Debian kernel package. `v1` is preinstalled
+ * and `v2` is the upgrade.
+ */
 import type { DebianPackage, ReleaseName } from '../packages/proxmox-packages.ts';
 
 export const shopPort = 8080;
 
-/** Where it exists, the new shop does not start. */
+/** If this file exists in a guest, the new version of the shop does not start. */
 export const shopStaysDownFile = '/etc/proxroll-lab-stays-down';
-/** Where it exists, the shop takes its time to be set up. */
+/** If this file exists in a guest, the shop's postinst script is slow. */
 export const slowUpgradeFile = '/etc/proxroll-lab-slow';
 
 const versions = {
@@ -33,11 +36,11 @@ export function listGuestPackages(release: ReleaseName): readonly DebianPackage[
           text: `[Unit]\nDescription=Shop\n${release === 'v2' ? `ConditionPathExists=!${shopStaysDownFile}\n` : ''}[Service]\nExecStart=/usr/bin/node /usr/lib/shop/serve.mjs\n[Install]\nWantedBy=multi-user.target\n`,
         },
       ],
-      // Long enough for its guest to move meanwhile.
+      // The delay is long enough to migrate the guest during the upgrade.
       configure: `if [ -e ${slowUpgradeFile} ]; then sleep 10; fi\nsystemctl daemon-reload\nsystemctl restart shop`,
     },
     ...listDebianKernelPackages(release),
-    // In the repository, and installed nowhere.
+    // The agent is available in the repository but not installed in any guest.
     ...(release === 'v2' ? [{ name: 'qemu-guest-agent', version: '1:10.0.3', files: [{ path: '/usr/sbin/qemu-ga', text: '' }] }] : []),
   ];
 }

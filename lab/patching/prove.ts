@@ -1,6 +1,6 @@
 /**
- * The proof `patching`: real systems in containers and VMs, patched from inside by proxroll, which is killed again and again meanwhile. Some of
- * them have a trouble of their own: it must stop nobody else, and the guest must be as it was before.
+ * The `patching` proof lets proxroll patch real Debian systems in containers and VMs while it is killed repeatedly. Some guests
+ * have a fault. It must not hold up the other guests, and the faulty guest must end up in its previous state.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,76 +28,76 @@ import type { LabRun } from '../isolation/lab-run.ts';
 import type { LabRequest } from '../cli/request.ts';
 import type { Verdict } from '../verification/verdict.ts';
 
-/** What the node's sendmail was given. */
+/** The node's stub sendmail appends each mail to this file. */
 const mailFile = '/var/mail/root';
 
-/** On a lone node a few of the guests, and a few kills. @returns every obligation with whether it held */
+/** Runs the proof. The single-node variant has fewer guests and fewer kills. */
 export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
-  const isShort = nodes === 1;
+  const isSingleNode = nodes === 1;
   printHeading(`patching of guests, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const named = Object.entries(guestPatchingCases).filter(([, { short }]) => !isShort || short === true);
-  const here = <T extends { readonly on: string }>(spec: T): T => (isShort ? { ...spec, on: 'pve1' } : spec);
-  const guests = Object.fromEntries(named.map(([vmid, { spec }]) => [vmid, here(spec)]));
-  const liars = Object.entries(misbehavingGuests);
-  for (const [vmid, { spec }] of liars) guests[vmid] = here(spec);
-  const world = await attachSimulatedCluster(cluster, { ...guests, [unconfiguredGuest.vmid]: here(unconfiguredGuest.spec) });
-  const disks = Object.fromEntries(named.flatMap(([vmid, { disk }]) => (disk === undefined ? [] : [[vmid, disk]])));
+  const selectedCases = Object.entries(guestPatchingCases).filter(([, { short }]) => !isSingleNode || short === true);
+  const placeOnNode = <T extends { readonly on: string }>(spec: T): T => (isSingleNode ? { ...spec, on: 'pve1' } : spec);
+  const guests = Object.fromEntries(selectedCases.map(([vmid, { spec }]) => [vmid, placeOnNode(spec)]));
+  const misbehaving = Object.entries(misbehavingGuests);
+  for (const [vmid, { spec }] of misbehaving) guests[vmid] = placeOnNode(spec);
+  const world = await attachSimulatedCluster(cluster, { ...guests, [unconfiguredGuest.vmid]: placeOnNode(unconfiguredGuest.spec) });
+  const disks = Object.fromEntries(selectedCases.flatMap(([vmid, { disk }]) => (disk === undefined ? [] : [[vmid, disk]])));
   const systems = await bootGuestSystems(cluster, world, labRun, disks);
-  const of = (vmid: number | string): BootedGuestSystem => {
+  const getSystem = (vmid: number | string): BootedGuestSystem => {
     const system = systems.get(Number(vmid));
     if (system === undefined) throw new Error(`the lab has no guest ${vmid}`);
     return system;
   };
-  const inside = ({ address }: BootedGuestSystem, script: string) => cluster.ssh.run(address, script);
+  const runInGuest = ({ address }: BootedGuestSystem, script: string) => cluster.ssh.run(address, script);
   await installProxroll(cluster, { deb });
-  const patch = named.map(([vmid, { spec, overSsh }]) => {
-    const way = overSsh === undefined ? '' : `, ssh: root@${of(vmid).address}`;
-    return `    ${vmid}: { name: ${spec.name}, snapshot: true, checks: ['http://:${shopPort}/']${way} }\n`;
+  const patch = selectedCases.map(([vmid, { spec, overSsh }]) => {
+    const sshOption = overSsh === undefined ? '' : `, ssh: root@${getSystem(vmid).address}`;
+    return `    ${vmid}: { name: ${spec.name}, snapshot: true, checks: ['http://:${shopPort}/']${sshOption} }\n`;
   });
-  for (const [vmid, { spec }] of liars) patch.push(`    ${vmid}: ${spec.name ?? ''}\n`);
-  const config = `guests:\n  default: ${isShort ? 'shutdown' : 'migrate'}\n  patch:\n${patch.join('')}`;
+  for (const [vmid, { spec }] of misbehaving) patch.push(`    ${vmid}: ${spec.name ?? ''}\n`);
+  const config = `guests:\n  default: ${isSingleNode ? 'shutdown' : 'migrate'}\n  patch:\n${patch.join('')}`;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
-  for (const [vmid, { overSsh }] of named) if (overSsh === true) await grantGuestSshAccess(cluster, of(vmid));
-  const carrier = cluster.node('pve1').host.root;
-  await writeFile(join(carrier, 'usr/sbin/sendmail'), `#!/bin/sh\ncat >>${mailFile}\n`, { mode: 0o755 });
+  for (const [vmid, { overSsh }] of selectedCases) if (overSsh === true) await grantGuestSshAccess(cluster, getSystem(vmid));
+  const ownNode = cluster.node('pve1').host.root;
+  await writeFile(join(ownNode, 'usr/sbin/sendmail'), `#!/bin/sh\ncat >>${mailFile}\n`, { mode: 0o755 });
   await cluster.repository.add(listGuestPackages('v2'));
-  for (const [vmid, { before }] of named) await inside(of(vmid), `${before ?? 'true'}; apt-get -q update || true`);
-  for (const [vmid, babbler] of liars) await installMisbehavingPrograms(of(vmid), babbler);
-  const sane = await verifyMisbehavingGuestsListed(cluster);
+  for (const [vmid, { before }] of selectedCases) await runInGuest(getSystem(vmid), `${before ?? 'true'}; apt-get -q update || true`);
+  for (const [vmid, misbehavingGuest] of misbehaving) await installMisbehavingPrograms(getSystem(vmid), misbehavingGuest);
+  const listingVerdict = await verifyMisbehavingGuestsListed(cluster);
   const textfiles = '/var/lib/prometheus/node-exporter';
   await runAsOperatorOrThrow(cluster, `mkdir -p ${textfiles} && systemctl start proxroll-metrics.service`);
-  const { stdout: figures } = await captureAsOperator(cluster, `grep packages_pending ${textfiles}/proxroll.prom`);
+  const { stdout: metrics } = await captureAsOperator(cluster, `grep packages_pending ${textfiles}/proxroll.prom`);
 
   const startedMs = Date.now();
-  // Who follows it may go; the run does not need anybody.
+  // The command that follows the run is killed, and the run must continue without it.
   await runAsOperatorOrThrow(
     cluster,
     `proxroll run --yes --stage guests & until systemctl --quiet is-active proxroll; do sleep 0.2; done; sleep 2; kill $!`,
   );
-  const wanted = isShort ? 2 : 10;
-  const moved = isShort ? Promise.resolve() : moveWhilePatched(cluster, of(160));
-  const { killed, memoryMib } = await killServiceRepeatedly(cluster, wanted);
+  const killCount = isSingleNode ? 2 : 10;
+  const moved = isSingleNode ? Promise.resolve() : moveWhilePatched(cluster, getSystem(160));
+  const { killed, memoryMib } = await killServiceRepeatedly(cluster, killCount);
   const ended = await waitForServiceEnd(cluster);
   await moved;
   const tookMs = Date.now() - startedMs;
   const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status');
   const { stdout: report } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report');
-  const left = await verifyMisbehaviorContained(cluster, Math.max(memoryMib, ended.memoryMib));
-  const said = report.replaceAll(/\s+/g, ' ');
-  const subjects = (await readFile(join(carrier, mailFile), 'utf8')).match(/^Subject: .*(\n[ \t].*)*/gm)?.join('; ') ?? 'no mail';
+  const containment = await verifyMisbehaviorContained(cluster, Math.max(memoryMib, ended.memoryMib));
+  const output = report.replaceAll(/\s+/g, ' ');
+  const subjects = (await readFile(join(ownNode, mailFile), 'utf8')).match(/^Subject: .*(\n[ \t].*)*/gm)?.join('; ') ?? 'no mail';
   const verdicts = [
     createVerdict(
       'the service for metrics gets into every guest',
-      named.flatMap(([, { spec }]) =>
-        new RegExp(`^proxroll_machine_packages_pending\\{.*${spec.name}.*\\} [1-9]`, 'm').test(figures) ? [] : [spec.name ?? ''],
+      selectedCases.flatMap(([, { spec }]) =>
+        new RegExp(`^proxroll_machine_packages_pending\\{.*${spec.name}.*\\} [1-9]`, 'm').test(metrics) ? [] : [spec.name ?? ''],
       ),
     ),
-    createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
+    createVerdict(`proxroll was killed ${killCount} times`, killed === killCount ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict('the exit code says that not all is done', status.exitCode === 6 ? [] : [`exit code ${status.exitCode}`]),
-    ...(isShort
+    ...(isSingleNode
       ? []
       : [createVerdict('roams moved to pve1 while it was patched', world.guest(160).node === 'pve1' ? [] : [world.guest(160).node])]),
     createVerdict(
@@ -108,44 +108,45 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
       'no node was rebooted',
       cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== 1).map(({ name }) => name),
     ),
-    ...(await verifyGuestAgentsInstalled(named, world, of, inside)),
+    ...(await verifyGuestAgentsInstalled(selectedCases, world, getSystem, runInGuest)),
     createVerdict('root has a mail that names the guest that failed', /\(mail\).* failed/.test(subjects) ? [] : [subjects]),
-    sane,
-    ...left.verdicts,
-    ...(await verifyGuest(of(unconfiguredGuest.vmid), { release: 'v1', boots: 1 }, inside)),
+    listingVerdict,
+    ...containment.verdicts,
+    ...(await verifyGuest(getSystem(unconfiguredGuest.vmid), { release: 'v1', boots: 1 }, runInGuest)),
   ];
-  for (const [vmid, { first: outcome, told: words }] of named) {
-    verdicts.push(...(await verifyGuest(of(vmid), outcome, inside)));
+  for (const [vmid, { first: outcome, told: words }] of selectedCases) {
+    verdicts.push(...(await verifyGuest(getSystem(vmid), outcome, runInGuest)));
     if (words !== undefined)
-      verdicts.push(createVerdict(`${of(vmid).guest.name} is named with its trouble`, words.test(said) ? [] : [words.source]));
+      verdicts.push(createVerdict(`${getSystem(vmid).guest.name} is named with its trouble`, words.test(output) ? [] : [words.source]));
   }
 
   printHeading('the troubles are over, and the next run takes those that were left');
-  for (const [vmid, { mended }] of named) if (mended !== undefined) await inside(of(vmid), `${mended}; apt-get -q update`);
+  for (const [vmid, { mended }] of selectedCases)
+    if (mended !== undefined) await runInGuest(getSystem(vmid), `${mended}; apt-get -q update`);
   await runServiceToEnd(cluster);
-  for (const [vmid, { second }] of named) verdicts.push(...(await verifyGuest(of(vmid), second, inside)));
+  for (const [vmid, { second }] of selectedCases) verdicts.push(...(await verifyGuest(getSystem(vmid), second, runInGuest)));
   await runAsOperator(cluster, 'proxroll status; proxroll loans; proxroll guests');
   const journal = 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short';
   printSection('journalctl -u proxroll', await cluster.ssh.run(getFirstNodeAddress(cluster), journal));
   printSection(
     'figures',
-    `  ${named.length} guests, ${killed} kills: ${formatSeconds(tookMs)}\n  beside ${liars.length} that answer with nonsense: ${left.figures}`,
+    `  ${selectedCases.length} guests, ${killed} kills: ${formatSeconds(tookMs)}\n  beside ${misbehaving.length} that answer with nonsense: ${containment.figures}`,
   );
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }
 
-/** A VM without an agent that is reached over ssh gets one with the restart that was due. */
+/** Verifies that each VM that was reached over ssh has a guest agent after its restart. */
 async function verifyGuestAgentsInstalled(
-  named: readonly (readonly [string, GuestPatchingCase])[],
+  selectedCases: readonly (readonly [string, GuestPatchingCase])[],
   world: World,
-  of: (vmid: string) => BootedGuestSystem,
-  inside: (system: BootedGuestSystem, script: string) => Promise<string>,
+  getSystem: (vmid: string) => BootedGuestSystem,
+  runInGuest: (system: BootedGuestSystem, script: string) => Promise<string>,
 ): Promise<readonly Verdict[]> {
-  const without = named.filter(([, { overSsh }]) => overSsh === true);
+  const without = selectedCases.filter(([, { overSsh }]) => overSsh === true);
   return Promise.all(
     without.map(async ([vmid, { spec }]) => {
-      const installed = await inside(of(vmid), 'ls /usr/sbin/qemu-ga || true');
+      const installed = await runInGuest(getSystem(vmid), 'ls /usr/sbin/qemu-ga || true');
       const isOn = /^agent: 1$/m.test(world.guest(Number(vmid)).config);
       const lacks = [...(installed === '' ? ['its program'] : []), ...(isOn ? [] : ['its device'])];
       return createVerdict(`${spec.name ?? ''} has a guest agent now`, lacks);
@@ -153,7 +154,7 @@ async function verifyGuestAgentsInstalled(
   );
 }
 
-/** As an administrator does it who sits at both machines. */
+/** Gives proxroll ssh access to a guest in the same way as an administrator would. */
 async function grantGuestSshAccess(cluster: LabCluster, { address, guest }: BootedGuestSystem): Promise<void> {
   const { stdout: key } = await captureAsOperator(cluster, 'proxroll key');
   await cluster.ssh.run(address, `echo '${key.trim()}' >>/root/.ssh/authorized_keys`);
@@ -169,13 +170,13 @@ while [ "$(systemctl show --property=MainPID --value proxroll.service)" = "$pid"
 systemctl reset-failed proxroll.service; systemctl start proxroll.service`;
 
 export interface KillSummary {
-  /** How often there was a process to kill before the run was over. */
+  /** The number of times that the service was killed before the run ended. */
   readonly killed: number;
-  /** What one of them had at most. */
+  /** The highest peak memory use among the killed processes. */
   readonly memoryMib: number;
 }
 
-/** At moments chosen by chance. */
+/** Kills and restarts the service at seeded random intervals. */
 export async function killServiceRepeatedly(cluster: LabCluster, times: number): Promise<KillSummary> {
   const moments = new SeededRandom(7).stream('kills');
   let memoryMib = 0;
@@ -204,10 +205,10 @@ async function killWhenRunning(cluster: LabCluster): Promise<string | undefined>
   return undefined;
 }
 
-/** Somebody moves it while its packages are being set up. */
+/** Migrates the guest while its packages are being configured. */
 async function moveWhilePatched(cluster: LabCluster, { address }: BootedGuestSystem): Promise<void> {
   for (const endMs = Date.now() + 10 * 60_000; Date.now() < endMs; await delay(200)) {
-    // Not to be found by its own words.
+    // The brackets keep pgrep from matching its own command line.
     const { exitCode } = await cluster.ssh.try(address, 'pgrep -f "[s]hop.postinst configure" >/dev/null');
     if (exitCode === 0) return void (await captureAsOperator(cluster, 'qm migrate 160 pve1 --online 1', 'pve3'));
   }

@@ -1,6 +1,6 @@
 /**
- * Guests with a real Debian in them: a booted host for each, on while the simulated cluster has its guest running, in which `lxc-attach`,
- * `pct exec` and `qm guest exec` do what they are asked.
+ * This file backs simulated guests with real Debian systems. Each is a booted host that is on while the simulated guest runs,
+ * and that executes the commands of `lxc-attach`, `pct exec` and `qm guest exec`.
  */
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
@@ -22,27 +22,29 @@ import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { DebianPackage } from '../packages/proxmox-packages.ts';
 
-/** Those of the nodes come before. */
+/** Lower host numbers are reserved for the nodes. */
 const firstIndex = 21;
 
-/** What is behind a guest of the simulated cluster. */
+/** The real operating system behind a guest of the simulated cluster. */
 export interface GuestOperatingSystem {
   readonly guest: SimGuest;
-  /** How often it was switched on. */
+  /** The number of times that the system has been powered on. */
   readonly boots: number;
   switchOn(): Promise<void>;
   switchOff(): Promise<void>;
-  /** Runs a program in it, which prints through its caller. @returns its exit code, or nothing where nobody gets in */
+  /**
+   * Runs a program in the guest and streams its output to the caller. Returns the exit code, or `undefined` if the guest is
+   * unreachable.
+   */
   run(argv: readonly string[], caller: CommandCaller): Promise<number | undefined>;
 }
 
 export class BootedGuestSystem implements GuestOperatingSystem {
   readonly address: string;
-  /** How often it was switched on. */
   boots = 0;
   #ready = false;
   #goesBackTo: string | undefined;
-  /** Switched on and off one after the other. */
+  /** Power operations are chained on this promise, so that they run one at a time. */
   #power: Promise<void> = Promise.resolve();
 
   constructor(
@@ -53,12 +55,12 @@ export class BootedGuestSystem implements GuestOperatingSystem {
     this.address = getHostAddress(host.plan.index);
   }
 
-  /** Whether its services run. */
+  /** Whether the guest has finished booting. */
   get isReady(): boolean {
     return this.#ready;
   }
 
-  /** @returns when it answers */
+  /** Boots the guest and resolves when it answers ssh. */
   switchOn(): Promise<void> {
     return this.#next(async () => {
       this.boots++;
@@ -70,7 +72,7 @@ export class BootedGuestSystem implements GuestOperatingSystem {
     });
   }
 
-  /** @returns when it is off */
+  /** Shuts the guest down and resolves when it is off. */
   switchOff(): Promise<void> {
     this.#ready = false;
     return this.#next(async () => {
@@ -79,14 +81,14 @@ export class BootedGuestSystem implements GuestOperatingSystem {
     });
   }
 
-  /** What a snapshot of it keeps. @returns what puts it back at its next start */
+  /** Takes a snapshot of the disk. Returns a function that makes the next boot restore it. */
   keep(): () => void {
     const kept = this.host.keepDisk();
     return () => void (this.#goesBackTo = kept);
   }
 
   async run(argv: readonly string[], caller: CommandCaller): Promise<number | undefined> {
-    // A container can be entered as soon as it is started, a VM once its agent runs.
+    // A container accepts commands as soon as it has started, but a VM only once its agent is running.
     if (!this.#ready && this.guest.kind === 'qemu') return undefined;
     if (!this.#ready) await this.#power;
     return this.cluster.ssh.hand(this.address, posixQuoteAll(argv), caller);
@@ -99,8 +101,9 @@ export class BootedGuestSystem implements GuestOperatingSystem {
 }
 
 /**
- * Boots a Debian for each of the guests, and from then on lets it do what is asked of the guest.
- * @param disks sizes of those that have a small one, by vmid, in MiB
+ * Boots a Debian system for each guest and routes the guest's commands to it.
+ *
+ * @param disks The disk sizes in MiB of the guests that need a small disk, by vmid.
  */
 export async function bootGuestSystems(
   cluster: LabCluster,
@@ -123,7 +126,7 @@ function toDiskOption(diskMiB: number | undefined): { readonly diskMiB?: number 
   return diskMiB === undefined ? {} : { diskMiB };
 }
 
-/** What is installed in a machine besides its base system. */
+/** The software that a machine has in addition to its base system. */
 export interface InstalledSoftware {
   readonly name: string;
   readonly packages: readonly DebianPackage[];
@@ -132,7 +135,7 @@ export interface InstalledSoftware {
 
 const shopSoftware: InstalledSoftware = { name: 'shop', packages: listGuestPackages('v1'), enabled: ['shop'] };
 
-/** What a machine of the lab is above a base system: its packages, and the lab's way in. */
+/** Returns the overlay layers of a machine that has this software and an ssh server. */
 export async function buildMachineLayers(
   base: string,
   cluster: LabCluster,
@@ -144,7 +147,7 @@ export async function buildMachineLayers(
   return [await buildOverlayLayer(labRun, base, cluster.repository, plan), base];
 }
 
-/** @returns a host that is no node, switched off, with the lab's way in */
+/** Creates a powered-off host outside the cluster that the lab can log in to. */
 export async function createStandaloneHost(
   plan: LabHostOptions,
   labRun: LabRun,
@@ -158,7 +161,7 @@ export async function createStandaloneHost(
   return host;
 }
 
-/** @returns the system of a guest, switched off */
+/** Creates the powered-off system of a guest. */
 export async function createGuestSystem(
   guest: SimGuest,
   layers: readonly string[],
@@ -166,7 +169,7 @@ export async function createGuestSystem(
   labRun: LabRun,
   { diskMiB, binds = [] }: Partial<Pick<LabHostOptions, 'diskMiB' | 'binds'>> = {},
 ): Promise<BootedGuestSystem> {
-  // Hosts of guests hang on the same switch, behind those of the nodes.
+  // Guests use the same switch as the nodes, with higher host numbers.
   const index = firstIndex + Math.floor((guest.vmid - 100) / 10);
   const host = await createStandaloneHost(
     { name: guest.name, index, layers, binds, ...(diskMiB === undefined ? {} : { diskMiB }) },
@@ -189,7 +192,7 @@ export function mirrorGuestPowerState(world: World, systems: ReadonlyMap<number,
   });
 }
 
-/** What is run in a guest goes to its system; all else is answered as before. */
+/** Routes commands that run inside a guest to its real system. All other commands go to the previous handler. */
 export function routeGuestExecCommands(cluster: LabCluster, world: World, systems: ReadonlyMap<number, GuestOperatingSystem>): void {
   const { asked } = cluster;
   cluster.asked = async (node, argv, caller) => {
@@ -199,10 +202,10 @@ export function routeGuestExecCommands(cluster: LabCluster, world: World, system
     if (system === undefined) return asked(node, argv, caller);
     const { kind } = system.guest;
     const failed = (exitCode: number, why: string) => ({ exitCode, stdout: '', stderr: `${why}\n` });
-    const shut = explainGuestUnreachable(world, node, { kind, vmid });
-    if (shut !== undefined && argv[0] === 'lxc-attach')
+    const unreachableReason = explainGuestUnreachable(world, node, { kind, vmid });
+    if (unreachableReason !== undefined && argv[0] === 'lxc-attach')
       return failed(1, `lxc-attach: ${vmid}: ../src/lxc/attach.c: get_attach_context: 406 Connection refused - Failed to get init pid`);
-    if (shut !== undefined) return failed(255, shut);
+    if (unreachableReason !== undefined) return failed(255, unreachableReason);
     const program = argv.slice(argv.indexOf('--') + 1);
     if (kind === 'lxc') return { exitCode: (await system.run(program, caller)) ?? 255, stdout: '', stderr: '' };
     const ended = await runThroughGuestAgent(system, program, caller);

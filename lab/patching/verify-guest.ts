@@ -7,12 +7,12 @@ import type { BootedGuestSystem } from './systems.ts';
 export async function verifyGuest(
   system: BootedGuestSystem,
   { release, boots }: ExpectedGuestState,
-  inside: (system: BootedGuestSystem, script: string) => Promise<string>,
+  runInGuest: (system: BootedGuestSystem, script: string) => Promise<string>,
 ): Promise<readonly Verdict[]> {
   const { name } = system.guest;
   const pending = release === 'v2' ? 'apt-get -s dist-upgrade | grep ^Inst || true' : 'true';
-  const left = await inside(system, `dpkg --audit; ${pending}`);
-  const served = await inside(system, `curl --silent --max-time 10 http://127.0.0.1:${shopPort}/ || true`);
+  const left = await runInGuest(system, `dpkg --audit; ${pending}`);
+  const served = await runInGuest(system, `curl --silent --max-time 10 http://127.0.0.1:${shopPort}/ || true`);
   const what = release === 'v2' ? 'all that is new' : 'what it had before';
   return [
     createVerdict(`${name} is whole, with ${what}, and serves with it`, [

@@ -34,7 +34,7 @@ const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expec
   120: { spec: { ...vm, on: 'pve3', name: 'web' }, expected: { release: 'v2', boots: 2 } },
   // It is shut down for the reboot of the node that runs proxroll, which is also the restart for its new kernel.
   130: { spec: { ...vm, on: 'pve1', name: 'mail' }, expected: { release: 'v2', boots: 2 } },
-  // The configuration does not name it.
+  // This guest is not in proxroll's configuration.
   140: { spec: { ...vm, on: 'pve2', name: 'wiki', ha: { state: 'started' } }, expected: { release: 'v1', boots: 1 } },
 };
 
@@ -67,23 +67,23 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
   // 0.3.0 shared the restart with either setting, and its plan is kept.
   const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()), buildConfig('true'));
   const { cluster } = setup;
-  const carrier = cluster.node('pve1');
+  const ownNode = cluster.node('pve1');
   await startService(cluster);
-  await waitForJournalEvent(carrier, 'the upgrade of pve2', 15 * 60_000, matchStepStarted('pve/pve2/upgrade'));
+  await waitForJournalEvent(ownNode, 'the upgrade of pve2', 15 * 60_000, matchStepStarted('pve/pve2/upgrade'));
   await runAsOperatorOrThrow(cluster, 'proxroll pause');
   await waitForServiceEnd(cluster);
   const paused = await readProxrollStatus(cluster);
-  const done = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
+  const done = (await readLatestJournalEntries(ownNode)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
   const mailSteps = done.filter((step) => step.startsWith('guests/vm 130 (mail)/'));
 
   // Until the version is raised for a release, only a suffix tells the two packages apart in the journal.
   const current = await buildNewerProxrollPackage(cluster, deb);
-  await installPackage(cluster, current.deb, carrier.name);
+  await installPackage(cluster, current.deb, ownNode.name);
   await runAsOperator(cluster, 'proxroll --version; proxroll status');
   await runAsOperator(cluster, 'proxroll resume');
   const { phase } = await waitForServiceEnd(cluster);
-  const runs = (await readRunJournals(carrier)).map(({ run }) => run);
-  const resumedBy = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
+  const runs = (await readRunJournals(ownNode)).map(({ run }) => run);
+  const resumedBy = (await readLatestJournalEntries(ownNode)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
   return verifyRun(setup, phase, [
     createVerdict('the previous release paused with temporary changes in place', [
       ...(paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),

@@ -1,4 +1,4 @@
-/** One emulated node: what its boots are to do, and what its serial port tells of them. */
+/** This file prepares an emulated node with a task for each boot, and reads what happened from its serial port. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
@@ -7,17 +7,17 @@ import { runEmulatorUntil } from '../loaders/machine.ts';
 import type { EmulatorTools } from '../loaders/tools.ts';
 import { uuid, type NodeDisk } from './disk.ts';
 
-/** Three boots take a minute of a core, and may get little of it. */
+/** Three boots need a minute of CPU time, and on a busy machine they may get only a small share of a core. */
 const bootTimeoutMs = 1_200_000;
 
-/** What a boot does when it is up. */
+/** The command that the node runs after one boot. */
 export interface BootTask {
   readonly argv: readonly string[];
-  /** What systemctl is to do after it. */
+  /** The action that systemctl performs after the command. */
   readonly next: 'kexec' | 'reboot' | 'wait';
 }
 
-/** @returns what switches it on until something has happened so many times, and tells all that happened */
+/** Returns a function that runs the node until an event has occurred a given number of times, and then returns all events. */
 export async function prepareEmulatedNode(folder: string, node: NodeDisk, tasks: readonly BootTask[], tools: EmulatorTools) {
   const [disks, variables] = [await buildDisks(folder, node, tasks, tools), await createEfiVariablesFile(folder, tools)];
   return (what: RegExp, times: number): Promise<readonly string[]> =>
@@ -40,15 +40,19 @@ function parseSerialEvents(text: string, { kernels }: NodeDisk): readonly string
   // The last line may be unfinished.
   const lines = plain.split(/[\r\n]+/).slice(0, -1);
   return lines.flatMap((line) => {
-    for (const [pattern, told] of serialEventPatterns) {
+    for (const [pattern, description] of serialEventPatterns) {
       const found = pattern.exec(line);
-      if (found !== null) return [told.replace('$1', found[1] ?? '')];
+      if (found !== null) return [description.replace('$1', found[1] ?? '')];
     }
     return [];
   });
 }
 
-/** @param tasks one for each boot @returns the disk with the firmware's partition, and the node's own */
+/**
+ * Returns the paths of the EFI disk and the root disk.
+ *
+ * @param tasks One task for each boot.
+ */
 async function buildDisks(
   folder: string,
   node: NodeDisk,
@@ -62,10 +66,10 @@ async function buildDisks(
   const root = join(folder, 'root.img');
   await run(['cp', '--sparse=always', join(node.folder, 'root.img'), root]);
   const commands = await Promise.all(
-    tasks.map(async ({ argv, next }, at) => {
-      const file = join(folder, `task-${at}`);
+    tasks.map(async ({ argv, next }, position) => {
+      const file = join(folder, `task-${position}`);
       await writeFile(file, `${[next, ...argv].join('\n')}\n`);
-      return `write ${file} /lab/tasks/${at}\n`;
+      return `write ${file} /lab/tasks/${position}\n`;
     }),
   );
   await writeFile(join(folder, 'debugfs'), commands.join(''));

@@ -1,10 +1,10 @@
-/** What became of each quick boot. */
+/** This file defines the recorded outcome of each quick boot. */
 import { z } from 'zod';
 import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   what: z.string(),
-  /** What was on the serial port, in its order. */
+  /** The events that appeared on the serial port, in order. */
   course: z.array(z.string()).readonly(),
 });
 

@@ -1,4 +1,7 @@
-/** Quick boots with real kernels in an emulated machine: what proxroll loads comes up, and what does not come up ends in a normal boot. */
+/**
+ * The `quick-boot` proof starts real kernels with kexec in an emulated machine. A working kernel must come up, and a broken one
+ * must lead to a normal boot.
+ */
 import { parseGrubCommandLine, buildKexecLoadCommand } from '../../src/stages/pve/clients/boot/kexec.ts';
 import { withTemporaryFolder } from '../loaders/prove.ts';
 import { prepareEmulatorTools, type EmulatorTools } from '../loaders/tools.ts';
@@ -9,7 +12,7 @@ import { nodeDisk, type NodeDisk } from './disk.ts';
 import { prepareEmulatedNode } from './machine.ts';
 import { quickBootOutcomes, type QuickBootOutcomeRow } from './outcomes.ts';
 
-/** Prints what happened. The verdicts say whether that is what `outcomes.json` has. */
+/** Prints what happened and compares it with `outcomes.json`. */
 export async function proveQuickBoots(suite: Suite, record: boolean): Promise<readonly Verdict[]> {
   const [tools, node] = [await prepareEmulatorTools(suite), await nodeDisk(suite)];
   const rows: readonly QuickBootOutcomeRow[] = await Promise.all([
@@ -26,19 +29,19 @@ export async function proveQuickBoots(suite: Suite, record: boolean): Promise<re
   return verdicts;
 }
 
-/** The plug is pulled after the first loading; then comes a quick boot, and with another kernel loaded a normal reboot. */
+/** Cuts the power after the kernel was first loaded, then does a quick boot, and finally does a normal reboot with a kernel loaded. */
 async function observeWorkingKernel(folder: string, node: NodeDisk, tools: EmulatorTools): Promise<readonly string[]> {
   const { argv } = buildKexecLoadCommand(node.kernels.fresh, getKernelCommandLine(node), '7');
-  const untilIt = await prepareEmulatedNode(
+  const runUntil = await prepareEmulatedNode(
     folder,
     node,
     (['wait', 'kexec', 'reboot'] as const).map((next) => ({ argv, next })),
     tools,
   );
-  return [...(await untilIt(/^exit code/, 1)), 'the plug is pulled', ...(await untilIt(/ is up/, 3))];
+  return [...(await runUntil(/^exit code/, 1)), 'the plug is pulled', ...(await runUntil(/ is up/, 3))];
 }
 
-/** One whose initramfs does not find its disk, and one that panics because the first program of its initramfs ends. */
+/** Tries one kernel whose initramfs cannot find its disk, and one that panics because its init process exits. */
 async function observeFailingKernels(folder: string, node: NodeDisk, tools: EmulatorTools): Promise<readonly string[]> {
   const lines = [getKernelCommandLine(node).replace(/UUID=\w+/, 'UUID=00000000'), `${getKernelCommandLine(node)} rdinit=/bin/uname`];
   const tasks = lines.map((line) => ({ argv: buildKexecLoadCommand(node.kernels.fresh, line, '7').argv, next: 'kexec' }) as const);

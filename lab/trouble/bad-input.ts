@@ -1,4 +1,7 @@
-/** What a person or a node may hand proxroll that it must not swallow; and the words of a person: hold, pause, resume. */
+/**
+ * The `bad-input` proof checks that proxroll refuses invalid configuration and unhealthy nodes, and that it obeys hold, pause
+ * and resume.
+ */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readPackageChanges } from '../verification/evidence.ts';
@@ -16,37 +19,37 @@ import type { Verdict } from '../verification/verdict.ts';
 import type { ReportedPause } from '../operator/resume.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
-/** Only pve3 is to be patched: the shortest run there is. */
+/** Only pve3 is patched, to keep the run as short as possible. */
 const goodConfig = ['excluded_nodes: [pve1, pve2]'];
 
-/** The package whose script fails. */
+/** The postinst script of this package is made to fail. */
 const failingPackage = 'pve-container';
 
 export async function proveBadInput(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan);
+  const fixture = await createClusterFixture(plan);
   const before = [
-    ...(await verifyInvalidConfig(stage)),
-    ...(await verifyValidConfig(stage)),
-    ...(await verifyUnknownHostKey(stage)),
-    ...(await verifyStoppedSshd(stage)),
-    ...(await verifyHold(stage)),
-    createVerdict('nothing was touched by all of that', await listSideEffects(stage)),
+    ...(await verifyInvalidConfig(fixture)),
+    ...(await verifyValidConfig(fixture)),
+    ...(await verifyUnknownHostKey(fixture)),
+    ...(await verifyStoppedSshd(fixture)),
+    ...(await verifyHold(fixture)),
+    createVerdict('nothing was touched by all of that', await listSideEffects(fixture)),
   ];
   const startedMs = Date.now();
-  await writeFile(join(stage.cluster.node('pve3').host.root, failingPackagesFile), `${failingPackage}\n`);
-  const paused = await verifyManualPause(stage);
-  const failed = await verifyFailingPackage(stage);
-  const ending = await resumeUntilFinished(stage, (pause) => repairFailedUpgrade(stage, pause));
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
-  return [...before, ...paused, ...failed, ...(await verifyFinalState(stage, evidence, ending, { patched: ['pve3'] }))];
+  await writeFile(join(fixture.cluster.node('pve3').host.root, failingPackagesFile), `${failingPackage}\n`);
+  const paused = await verifyManualPause(fixture);
+  const failed = await verifyFailingPackage(fixture);
+  const ending = await resumeUntilFinished(fixture, (pause) => repairFailedUpgrade(fixture, pause));
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
+  return [...before, ...paused, ...failed, ...(await verifyFinalState(fixture, evidence, ending, { patched: ['pve3'] }))];
 }
 
-async function verifyInvalidConfig(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
-  await writeProxrollConfig(stage, ['excluded_nodes: [pve2.example.org]', 'drian: auto', 'deadlines:', '  reboot: soon']);
+async function verifyInvalidConfig(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster } = fixture;
+  await writeProxrollConfig(fixture, ['excluded_nodes: [pve2.example.org]', 'drian: auto', 'deadlines:', '  reboot: soon']);
   const checked = await captureAsOperator(cluster, 'proxroll config check');
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  const status = await waitForServiceExitCode(stage);
+  const status = await waitForServiceExitCode(fixture);
   await runAsOperator(cluster, 'journalctl --identifier=proxroll --output=cat --no-pager --lines=8');
   const text = checked.stdout + checked.stderr;
   return [
@@ -59,26 +62,26 @@ async function verifyInvalidConfig(stage: ClusterFixture): Promise<readonly Verd
   ];
 }
 
-async function verifyValidConfig(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  await writeProxrollConfig(stage, goodConfig);
+async function verifyValidConfig(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  await writeProxrollConfig(fixture, goodConfig);
   return [
     createVerdict(
       'a good configuration and a healthy cluster: check says that a run could start',
-      findWrongExitCode(await captureAsOperator(stage.cluster, 'proxroll check'), 0),
+      findWrongExitCode(await captureAsOperator(fixture.cluster, 'proxroll check'), 0),
     ),
   ];
 }
 
-async function verifyUnknownHostKey(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
+async function verifyUnknownHostKey(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster } = fixture;
   const files = '/etc/pve/nodes/pve3/ssh_known_hosts /etc/pve/priv/known_hosts';
   await runOnOwnNode(
-    stage,
+    fixture,
     `set -e; ssh-keygen -q -t rsa -b 2048 -N '' -f /root/strange; key=$(cut -d' ' -f2 /root/strange.pub)
 for each in ${files}; do cp $each /root/$(basename $each).good; sed -i "/^\\(pve3\\|${cluster.node('pve3').address}\\) /s|ssh-rsa .*|ssh-rsa $key|" $each; done`,
   );
   const checked = await captureAsOperator(cluster, 'proxroll check');
-  await runOnOwnNode(stage, `for each in ${files}; do cp /root/$(basename $each).good $each; done`);
+  await runOnOwnNode(fixture, `for each in ${files}; do cp /root/$(basename $each).good $each; done`);
   return [
     createVerdict('strange host key: check ends with exit code 3', findWrongExitCode(checked, 3)),
     createVerdict(
@@ -88,10 +91,10 @@ for each in ${files}; do cp $each /root/$(basename $each).good; sed -i "/^\\(pve
   ];
 }
 
-async function verifyStoppedSshd(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
+async function verifyStoppedSshd(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster } = fixture;
   const node = cluster.node('pve3');
-  // Nobody can log in meanwhile, so the node itself waits for the word to start it again.
+  // The lab cannot log in while sshd is stopped, so the node waits for a file to appear and then starts sshd itself.
   const again = '/root/ssh-again';
   const wait = `systemctl stop ssh.socket ssh.service; while [ ! -e ${again} ]; do sleep 0.1; done; systemctl start ssh.service`;
   await cluster.ssh.run(node.address, `systemd-run --quiet --collect --unit=lab-without-ssh -- sh -c '${wait}'`);
@@ -100,7 +103,7 @@ async function verifyStoppedSshd(stage: ClusterFixture): Promise<readonly Verdic
   );
   const checked = await captureAsOperator(cluster, 'proxroll check');
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  const status = await waitForServiceExitCode(stage);
+  const status = await waitForServiceExitCode(fixture);
   await writeFile(join(node.host.root, again), '');
   await pollUntil('sshd of pve3 back', 30_000, async () =>
     (await cluster.ssh.try(node.address, 'true')).exitCode === 0 ? true : undefined,
@@ -112,8 +115,8 @@ async function verifyStoppedSshd(stage: ClusterFixture): Promise<readonly Verdic
   ];
 }
 
-async function verifyHold(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
+async function verifyHold(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster } = fixture;
   const hold = await captureAsOperator(cluster, "proxroll hold pve3 --until 2030-01-01 --reason 'new disks are being put in'");
   const checked = await captureAsOperator(cluster, 'proxroll check');
   const planned = await captureAsOperator(cluster, 'proxroll plan');
@@ -132,17 +135,17 @@ async function verifyHold(stage: ClusterFixture): Promise<readonly Verdict[]> {
   ];
 }
 
-async function verifyManualPause(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster, carrier } = stage;
+async function verifyManualPause(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster, carrier } = fixture;
   await startService(cluster);
   await waitForJournalEvent(carrier, 'the drain of pve3', 3 * 60_000, matchStepStarted('pve/pve3/drain'));
   const asked = await captureAsOperator(cluster, 'proxroll pause');
   const { event } = await waitForJournalEvent(carrier, 'the pause', 3 * 60_000, (noted) => noted.type === 'run.paused');
-  await pollUntil('the service to end', 60_000, async () => ((await isActive(stage)) ? undefined : true));
+  await pollUntil('the service to end', 60_000, async () => ((await isActive(fixture)) ? undefined : true));
   await runAsOperator(cluster, 'proxroll status');
   const { phase, paused } = await readProxrollStatus(cluster);
-  logWithElapsedTime(stage, 'resumed by hand');
-  // It comes back when the run pauses again, at the failing package.
+  logWithElapsedTime(fixture, 'resumed by hand');
+  // This command returns when the run pauses again at the failing package.
   const resumed = await captureAsOperator(cluster, 'proxroll resume');
   return [
     createVerdict('proxroll pause: the run pauses as asked, after the step in flight', [
@@ -154,8 +157,8 @@ async function verifyManualPause(stage: ClusterFixture): Promise<readonly Verdic
   ];
 }
 
-async function verifyFailingPackage(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
+async function verifyFailingPackage(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster } = fixture;
   const status = await captureAsOperator(cluster, 'proxroll status');
   const { paused } = await readProxrollStatus(cluster);
   return [
@@ -171,16 +174,16 @@ async function verifyFailingPackage(stage: ClusterFixture): Promise<readonly Ver
   ];
 }
 
-/** What an operator does: the cause first, then the command that the pause names. */
+/** Does what an operator would do: it removes the cause and then runs the command that the pause suggests. */
 async function repairFailedUpgrade({ cluster }: ClusterFixture, paused: ReportedPause): Promise<void> {
   if (paused.code !== 'upgrade.failed') return;
   await rm(join(cluster.node('pve3').host.root, failingPackagesFile), { force: true });
   await runSuggestedRepair(cluster, paused);
 }
 
-async function listSideEffects(stage: ClusterFixture): Promise<readonly string[]> {
-  const { cluster, world, carrier } = stage;
-  const lock = await runOnOwnNode(stage, 'ls /etc/pve/priv/lock');
+async function listSideEffects(fixture: ClusterFixture): Promise<readonly string[]> {
+  const { cluster, world, carrier } = fixture;
+  const lock = await runOnOwnNode(fixture, 'ls /etc/pve/priv/lock');
   return [
     ...(await readPackageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`),
     ...(await readRunJournals(carrier)).map(({ run }) => `run ${run}`),
@@ -189,9 +192,9 @@ async function listSideEffects(stage: ClusterFixture): Promise<readonly string[]
   ];
 }
 
-async function waitForServiceExitCode(stage: ClusterFixture): Promise<string> {
-  await pollUntil('the service to end', 60_000, async () => ((await isActive(stage)) ? undefined : true));
-  return (await runOnOwnNode(stage, 'systemctl show --property=ExecMainStatus --value proxroll.service')).trim();
+async function waitForServiceExitCode(fixture: ClusterFixture): Promise<string> {
+  await pollUntil('the service to end', 60_000, async () => ((await isActive(fixture)) ? undefined : true));
+  return (await runOnOwnNode(fixture, 'systemctl show --property=ExecMainStatus --value proxroll.service')).trim();
 }
 
 async function isActive({ cluster }: ClusterFixture): Promise<boolean> {
@@ -203,7 +206,7 @@ function findWrongExitCode({ exitCode }: CommandOutcome, wanted: number): string
   return exitCode === wanted ? [] : [`exit code ${exitCode}, not ${wanted}`];
 }
 
-/** Lines may be wrapped anywhere. */
+/** Also matches with whitespace collapsed, because the output may be wrapped anywhere. */
 function findMissingOutput({ stdout, stderr }: CommandOutcome, wanted: RegExp): string[] {
   const text = `${stdout}${stderr}`;
   return wanted.test(text) || wanted.test(text.replaceAll(/\s+/g, ' ')) ? [] : [`it does not say ${wanted.source}: ${text}`];

@@ -1,4 +1,7 @@
-/** The link of each node is cut once for a while: of one that is being patched, of the own one, and of one that another waits for. */
+/**
+ * The `cut-links` proof briefly cuts the link of each node: one that is being patched, the one that runs proxroll, and one that
+ * another node waits for.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { setLinkCut } from '../cluster/faults.ts';
 import { pollUntil } from '../hosts/ssh.ts';
@@ -17,50 +20,50 @@ interface LinkOutage {
   readonly toMs: number;
 }
 
-/** Which link, and at the beginning of which step. */
+/** Each host's link is cut when the given step starts. */
 const cutsToMake = [
   { host: 'pve2', step: 'pve/pve2/upgrade' },
   { host: 'pve1', step: 'pve/pve3/drain' },
   { host: 'pve3', step: 'pve/pve1/upgrade' },
 ] as const;
 
-/** Longer than corosync needs to miss a node (8 s), shorter than a watchdog's patience (60 s). */
+/** The outage is longer than corosync needs to notice it (8 s) and shorter than the watchdog timeout (60 s). */
 const cutMs = 20_000;
 
 export async function proveCutLinks(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan);
+  const fixture = await createClusterFixture(plan);
   const startedMs = Date.now();
-  await startService(stage.cluster);
+  await startService(fixture.cluster);
   const cuts: LinkOutage[] = [];
   for (const { host, step } of cutsToMake) {
-    await waitForJournalEvent(stage.carrier, `${step} begins`, 8 * 60_000, matchStepStarted(step));
-    cuts.push(await cutLinkTemporarily(stage, host));
+    await waitForJournalEvent(fixture.carrier, `${step} begins`, 8 * 60_000, matchStepStarted(step));
+    cuts.push(await cutLinkTemporarily(fixture, host));
   }
-  const ending = await resumeUntilFinished(stage, skipRepair);
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  const ending = await resumeUntilFinished(fixture, skipRepair);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    createVerdict('no node was rebooted while the link of another was cut', findRebootsDuringOutages(stage, cuts)),
-    ...(await verifyFinalState(stage, evidence, ending, { cuts: cuts.map((cut) => ({ ...cut, toMs: cut.toMs + 10_000 })) })),
+    createVerdict('no node was rebooted while the link of another was cut', findRebootsDuringOutages(fixture, cuts)),
+    ...(await verifyFinalState(fixture, evidence, ending, { cuts: cuts.map((cut) => ({ ...cut, toMs: cut.toMs + 10_000 })) })),
   ];
 }
 
-async function cutLinkTemporarily(stage: ClusterFixture, host: string): Promise<LinkOutage> {
-  const { cluster, carrier, world } = stage;
+async function cutLinkTemporarily(fixture: ClusterFixture, host: string): Promise<LinkOutage> {
+  const { cluster, carrier, world } = fixture;
   const node = cluster.node(host);
   const others = cluster.nodes.filter(({ name }) => name !== host);
   const fromMs = Date.now();
   await setLinkCut(node, true, world);
-  logWithElapsedTime(stage, `link of ${host} cut, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
+  logWithElapsedTime(fixture, `link of ${host} cut, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
   await pollUntil(`the others to miss ${host}`, 60_000, () =>
     Promise.resolve(others.every(({ name }) => cluster.record.quorumOn(name)?.members.length === 2) || undefined),
   );
-  // The length of the fault itself: nothing is waited for.
+  // This delay is the duration of the fault, not a wait for some condition.
   await delay(Math.max(0, fromMs + cutMs - Date.now()));
-  logWithElapsedTime(stage, `link of ${host} healed, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
+  logWithElapsedTime(fixture, `link of ${host} healed, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
   await setLinkCut(node, false, world);
   await cluster.whole(node, 60_000);
   const toMs = Date.now();
-  logWithElapsedTime(stage, `${host} is a member again`);
+  logWithElapsedTime(fixture, `${host} is a member again`);
   return { host, fromMs, toMs };
 }
 

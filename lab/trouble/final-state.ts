@@ -1,4 +1,4 @@
-/** What must hold when the run is over, whatever has been done to it on the way. */
+/** This file verifies the state that every run must end in, whichever faults were injected. */
 import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
 import {
   verifyGuestsRunOnOriginalNodes,
@@ -19,56 +19,59 @@ import type { RunEndSummary } from '../operator/resume.ts';
 import type { ClusterFixture } from './fixture.ts';
 
 export interface InjectedFaults {
-  /** The nodes that were to be patched; all when missing. */
+  /** The nodes that the run had to patch. The default is all nodes. */
   readonly patched?: readonly string[];
-  /** A node whose plug was pulled: its guests lost power with it. */
+  /** The node whose power was cut. Its guests lost power with it. */
   readonly unplugged?: string;
-  /** When a node's link was cut. */
+  /** The periods in which a node's link was cut. */
   readonly cuts?: readonly (Interval & { readonly host: string })[];
 }
 
-/** Everything that a run must have done and given back at its end. */
+/** Verifies that the run patched everything and reverted all of its temporary changes. */
 export async function verifyFinalState(
-  stage: ClusterFixture,
+  fixture: ClusterFixture,
   evidence: RunEvidence,
   ending: RunEndSummary,
-  struck: InjectedFaults = {},
+  faults: InjectedFaults = {},
 ): Promise<readonly Verdict[]> {
-  const { cluster } = stage;
-  const patched = struck.patched ?? evidence.hosts;
-  const theirs: RunEvidence = {
+  const { cluster } = fixture;
+  const patched = faults.patched ?? evidence.hosts;
+  const patchedEvidence: RunEvidence = {
     ...evidence,
     hosts: patched,
     after: pickHosts(evidence.after, patched),
     kernels: pickHosts(evidence.kernels, patched),
   };
-  const cutAway = [...evidence.away, ...(struck.cuts ?? [])];
+  const absencesAndOutages = [...evidence.away, ...(faults.cuts ?? [])];
   return [
     createVerdict('the run ended as finished', ending.phase === 'finished' ? [] : [`it is ${ending.phase}`]),
     createVerdict(
       'every pause on the way stated its reason and what to do',
       ending.pauses.filter(({ code, next }) => !isPauseCode(code) || next === '').map(({ code, what }) => `${code}: ${what}`),
     ),
-    createVerdict('every package of the new release is on every node to be patched', findWrongVersions(theirs)),
+    createVerdict('every package of the new release is on every node to be patched', findWrongVersions(patchedEvidence)),
     createVerdict(
       'dpkg is whole on every node',
       [...evidence.audit].filter(([, text]) => text.trim() !== '').map(([host, text]) => `${host}: ${text}`),
     ),
     createVerdict('every node to be patched was rebooted exactly once', findWrongRebootCounts(cluster, patched)),
     createVerdict('no boot id changed for another cause than that reboot or the lab', findUnexpectedBoots(cluster, evidence)),
-    createVerdict('every patched node runs the new kernel', findWrongKernels(theirs)),
+    createVerdict('every patched node runs the new kernel', findWrongKernels(patchedEvidence)),
     ...verifyGuestsRunOnOriginalNodes(evidence),
     createVerdict(
-      struck.unplugged === undefined ? 'no VM was interrupted' : `no VM was interrupted but those that lost power with ${struck.unplugged}`,
-      findInterruptedVms(stage, struck.unplugged),
+      faults.unplugged === undefined ? 'no VM was interrupted' : `no VM was interrupted but those that lost power with ${faults.unplugged}`,
+      findInterruptedVms(fixture, faults.unplugged),
     ),
     createVerdict('no node was patched while another was away', findUpgradesDuringAbsence(evidence)),
-    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(theirs)),
+    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(patchedEvidence)),
     createVerdict(
       'the node that carries proxroll was patched last',
       patched.includes(evidence.hosts[0] ?? '') ? findOwnNodeNotPatchedLast(evidence) : [],
     ),
-    createVerdict('quorum was never lost but on a node cut off by the lab', findQuorumLosses({ ...evidence, away: toAbsences(cutAway) })),
+    createVerdict(
+      'quorum was never lost but on a node cut off by the lab',
+      findQuorumLosses({ ...evidence, away: toAbsences(absencesAndOutages) }),
+    ),
     ...(await verifyTemporaryChangesReverted(cluster)),
     await verifyNoTransientUnits(cluster),
     await verifyNoTemporaryChanges(cluster),
@@ -76,7 +79,7 @@ export async function verifyFinalState(
   ];
 }
 
-/** Transient units of a run, on any node. */
+/** Verifies that no transient unit of a run is left on any node. */
 export async function verifyNoTransientUnits(cluster: LabCluster): Promise<Verdict> {
   const list = "systemctl list-units --all --plain --no-legend --no-pager 'proxroll-*'";
   const left = await Promise.all(
@@ -89,8 +92,11 @@ export async function verifyNoTransientUnits(cluster: LabCluster): Promise<Verdi
 }
 
 export async function verifyNoTemporaryChanges(cluster: LabCluster): Promise<Verdict> {
-  const said = (await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll loans')).trim();
-  return createVerdict('proxroll loans: no temporary changes are in place', said === 'No temporary changes are in place.' ? [] : [said]);
+  const output = (await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll loans')).trim();
+  return createVerdict(
+    'proxroll loans: no temporary changes are in place',
+    output === 'No temporary changes are in place.' ? [] : [output],
+  );
 }
 
 export async function verifyJournalsIntact(cluster: LabCluster): Promise<Verdict> {
@@ -98,7 +104,7 @@ export async function verifyJournalsIntact(cluster: LabCluster): Promise<Verdict
   return createVerdict('proxroll history verify: every journal is whole', exitCode === 0 ? [] : [`${stdout}${stderr}`.trim()]);
 }
 
-/** Reboots that were ordered, counted by how the host went down. */
+/** Counts only orderly reboots, and not power cuts. */
 function findWrongRebootCounts({ record }: LabCluster, patched: readonly string[]): string[] {
   return patched.flatMap((host) => {
     const { length } = record.entries.filter((entry) => entry.type === 'went-down' && entry.host === host && entry.how === 'reboot');
@@ -106,7 +112,7 @@ function findWrongRebootCounts({ record }: LabCluster, patched: readonly string[
   });
 }
 
-/** One boot for each time a host was powered on, each with an id of its own. */
+/** Expects exactly one boot, with a new boot id, for each time that a host was powered on. */
 function findUnexpectedBoots({ record }: LabCluster, { boots }: RunEvidence): string[] {
   return [...boots].flatMap(([host, ids]) => {
     const { length } = record.entries.filter((entry) => entry.type === 'powered-on' && entry.host === host);
@@ -117,8 +123,8 @@ function findUnexpectedBoots({ record }: LabCluster, { boots }: RunEvidence): st
 function findInterruptedVms({ world }: ClusterFixture, unplugged: string | undefined): string[] {
   return world.guests.all.flatMap((guest) => {
     if (guest.kind === 'lxc') return [];
-    const told = guest.interruptions.filter(({ why }) => !(unplugged !== undefined && why === 'its node lost power'));
-    return told.map(({ why }) => `${guest.title}: ${why}`);
+    const unexpected = guest.interruptions.filter(({ why }) => !(unplugged !== undefined && why === 'its node lost power'));
+    return unexpected.map(({ why }) => `${guest.title}: ${why}`);
   });
 }
 

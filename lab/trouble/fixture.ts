@@ -1,4 +1,4 @@
-/** The cluster that gets into trouble: booted, with guests, proxroll installed on its node, and an upgrade to find. */
+/** This file sets up the cluster for a fault proof: three booted nodes with guests, proxroll on pve1, and pending upgrades. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LabCluster } from '../cluster/lab-cluster.ts';
@@ -11,25 +11,25 @@ import type { LabRun } from '../isolation/lab-run.ts';
 
 export interface FaultProofOptions {
   readonly labRun: LabRun;
-  /** Path of the package. */
+  /** The path of the proxroll package. */
   readonly deb: string;
-  /** Chooses the random moments. */
+  /** The seed that chooses the random moments at which faults are injected. */
   readonly seed: number;
 }
 
 export interface ClusterFixture {
   readonly cluster: LabCluster;
   readonly world: World;
-  /** When all of it was up, before anything began. */
+  /** The time at which the cluster was fully up, before the proof changed anything. */
   readonly beganMs: number;
-  /** The node that carries proxroll. */
+  /** The node that runs proxroll. */
   readonly carrier: LabNode;
 }
 
 export interface ClusterFixtureOptions {
-  /** Lines of /etc/proxroll/config.yaml; none when missing. */
+  /** The lines of /etc/proxroll/config.yaml. By default the file is not written. */
   readonly config?: readonly string[];
-  /** Whether the nodes have something to install from the start. */
+  /** Whether the nodes have pending upgrades from the start. */
   readonly upgrade?: boolean;
 }
 
@@ -43,23 +43,26 @@ export async function createClusterFixture(
   const beganMs = Date.now();
   await installProxroll(cluster, { deb: plan.deb });
   if (upgrade) await publishUpgrade(cluster);
-  const stage = { cluster, world, beganMs, carrier: cluster.node('pve1') };
-  if (config !== undefined) await writeProxrollConfig(stage, config);
-  return stage;
+  const fixture = { cluster, world, beganMs, carrier: cluster.node('pve1') };
+  if (config !== undefined) await writeProxrollConfig(fixture, config);
+  return fixture;
 }
 
-/** Writes the configuration of proxroll on a node. */
 export async function writeProxrollConfig({ cluster }: ClusterFixture, lines: readonly string[], node = 'pve1'): Promise<void> {
   await writeFile(join(cluster.node(node).host.root, 'etc/proxroll/config.yaml'), lines.map((line) => `${line}\n`).join(''));
   console.log(`\n/etc/proxroll/config.yaml on ${node}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
 }
 
-/** Runs a line on the node that carries proxroll. @returns its stdout @throws Error when it fails */
+/**
+ * Runs a shell command on the node that runs proxroll and returns its stdout.
+ *
+ * @throws Error if the command fails.
+ */
 export function runOnOwnNode({ cluster }: ClusterFixture, script: string): Promise<string> {
   return cluster.ssh.run(getFirstNodeAddress(cluster), script, 60_000);
 }
 
-/** One line about what the lab does, with the time since everything was up. */
+/** Prints a line about what the lab is doing, with the time since the cluster came up. */
 export function logWithElapsedTime({ beganMs }: Pick<ClusterFixture, 'beganMs'>, text: string): void {
   console.log(`  ! ${((Date.now() - beganMs) / 1000).toFixed(1).padStart(6)} s  ${text}`);
 }

@@ -1,6 +1,6 @@
 /**
- * The disk below /var/lib/proxroll is full: in the middle of a run, and at the start of one. It is a small file system of its own,
- * in memory, so the node that carries it is not patched in this run.
+ * The `full-disk` proof fills the disk that holds /var/lib/proxroll, once during a run and once before a start. That disk is a
+ * small tmpfs and would not survive a reboot, so the node that runs proxroll is not patched.
  */
 import { readPackageChanges } from '../verification/evidence.ts';
 import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
@@ -15,62 +15,62 @@ import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const folder = '/var/lib/proxroll';
 
-/** cat, unlike head, goes on until there is no room for one byte more; its complaint is what is wanted. */
+/** Unlike head, cat keeps writing until the last byte is used. Its error is expected. */
 const fillDiskScript = `cat /dev/zero >${folder}/ballast 2>/dev/null || true`;
 
-/** Of the run that wrote last, in shell. */
+/** This shell expression expands to the path of the most recently written journal. */
 const latestJournalPath = `$(ls -t ${folder}/runs/*/journal.jsonl | head -n 1)`;
 
 export async function proveFullDisk(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan, { config: ['excluded_nodes: [pve1]'] });
-  const { cluster } = stage;
+  const fixture = await createClusterFixture(plan, { config: ['excluded_nodes: [pve1]'] });
+  const { cluster } = fixture;
   await runAsOperatorOrThrow(cluster, `mkdir -p -m 0700 ${folder} && mount -t tmpfs -o size=2M,mode=0700 tmpfs ${folder}`);
   const startedMs = Date.now();
   await startService(cluster);
-  await runWhenStepStarts(stage, 'pve/pve2/upgrade', `${fillDiskScript}; cp ${latestJournalPath} /root/journal-then`);
-  logWithElapsedTime(stage, `${folder} filled to the last byte; in flight: pve/pve2/upgrade`);
-  await waitForInactiveService(stage);
-  const stood = await verifyStopOnFullDisk(stage);
+  await runWhenStepStarts(fixture, 'pve/pve2/upgrade', `${fillDiskScript}; cp ${latestJournalPath} /root/journal-then`);
+  logWithElapsedTime(fixture, `${folder} filled to the last byte; in flight: pve/pve2/upgrade`);
+  await waitForInactiveService(fixture);
+  const verdictsWhileStopped = await verifyStopOnFullDisk(fixture);
 
   await runAsOperatorOrThrow(cluster, `rm ${folder}/ballast && df --output=avail,target ${folder}`);
   await runAsOperator(cluster, 'proxroll resume');
-  const ending = await resumeUntilFinished(stage, skipRepair);
+  const ending = await resumeUntilFinished(fixture, skipRepair);
   const kept = await cluster.ssh.try(
     getFirstNodeAddress(cluster),
     `cmp -n $(stat -c %s /root/journal-then) /root/journal-then ${latestJournalPath}`,
   );
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    ...stood,
+    ...verdictsWhileStopped,
     createVerdict(
       'after space was made the journal goes on behind the same lines',
       kept.exitCode === 0 ? [] : [`${kept.stdout}${kept.stderr}`],
     ),
-    ...(await verifyFinalState(stage, evidence, ending, { patched: ['pve2', 'pve3'] })),
-    ...(await verifyStartOnFullDisk(stage)),
+    ...(await verifyFinalState(fixture, evidence, ending, { patched: ['pve2', 'pve3'] })),
+    ...(await verifyStartOnFullDisk(fixture)),
   ];
 }
 
-/** No run can begin without room for its journal, and none that did not begin may be in the way later. */
-async function verifyStartOnFullDisk(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster, world } = stage;
+/** Verifies that no run starts without space for its journal, and that the refused start does not block the next one. */
+async function verifyStartOnFullDisk(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster, world } = fixture;
   const facts = world.log.entries.length;
   const packages = (await readPackageChanges(cluster)).length;
   await runAsOperatorOrThrow(cluster, `${fillDiskScript}; df --output=avail,target ${folder}`);
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  await waitForInactiveService(stage);
-  const said = await readLastServiceResult(stage);
+  await waitForInactiveService(fixture);
+  const output = await readLastServiceResult(fixture);
   const status = await captureAsOperator(cluster, 'proxroll status && proxroll history verify && proxroll loans');
   await runAsOperatorOrThrow(cluster, `rm ${folder}/ballast`);
   await runAsOperator(cluster, 'systemctl start proxroll.service');
-  await waitForInactiveService(stage);
-  const later = await readLastServiceResult(stage);
-  const lock = await runOnOwnNode(stage, 'ls /etc/pve/priv/lock');
+  await waitForInactiveService(fixture);
+  const later = await readLastServiceResult(fixture);
+  const lock = await runOnOwnNode(fixture, 'ls /etc/pve/priv/lock');
   const changed = (await readPackageChanges(cluster)).slice(packages).map(({ host, name }) => `${name} on ${host}`);
   const happened = world.log.entries.slice(facts).flatMap((fact) => (fact.isPrinted ? [`${fact.subject} ${fact.text}`] : []));
   return [
-    createVerdict('with a full disk a start is refused with exit code 4', said.exitCode === '4' ? [] : [`exit code ${said.exitCode}`]),
-    createVerdict('it says that the disk is full and what to do', findMissingDiskAdvice(said.log)),
+    createVerdict('with a full disk a start is refused with exit code 4', output.exitCode === '4' ? [] : [`exit code ${output.exitCode}`]),
+    createVerdict('it says that the disk is full and what to do', findMissingDiskAdvice(output.log)),
     createVerdict(
       'after the refusal proxroll status, history verify and loans still answer',
       status.exitCode === 0 ? [] : [`${status.stdout}${status.stderr}`],
@@ -84,22 +84,22 @@ async function verifyStartOnFullDisk(stage: ClusterFixture): Promise<readonly Ve
   ];
 }
 
-/** The run could not write down what it would do next, so it has not done it. */
-async function verifyStopOnFullDisk(stage: ClusterFixture): Promise<readonly Verdict[]> {
-  const { cluster, world } = stage;
-  const said = await readLastServiceResult(stage);
+/** Verifies that the run stopped before doing anything that it could not write to its journal. */
+async function verifyStopOnFullDisk(fixture: ClusterFixture): Promise<readonly Verdict[]> {
+  const { cluster, world } = fixture;
+  const output = await readLastServiceResult(fixture);
   const status = await captureAsOperator(cluster, 'proxroll status; proxroll loans');
-  const begun = await runOnOwnNode(stage, `grep -ho '"type":"step.started","step":"[^"]*"' ${latestJournalPath} | cut -d'"' -f8`);
+  const begun = await runOnOwnNode(fixture, `grep -ho '"type":"step.started","step":"[^"]*"' ${latestJournalPath} | cut -d'"' -f8`);
   console.log(`steps that the journal says were begun: ${begun.trim().split('\n').join(', ')}`);
   const whole = await verifyJournalsIntact(cluster);
   return [
-    createVerdict('the run stops with exit code 4 when the disk is full', said.exitCode === '4' ? [] : [`exit code ${said.exitCode}`]),
-    createVerdict('it says that the disk is full and what to do, in mid-run too', findMissingDiskAdvice(said.log)),
+    createVerdict('the run stops with exit code 4 when the disk is full', output.exitCode === '4' ? [] : [`exit code ${output.exitCode}`]),
+    createVerdict('it says that the disk is full and what to do, in mid-run too', findMissingDiskAdvice(output.log)),
     createVerdict(
       'proxroll status and proxroll loans still answer',
       /pve2/.test(status.stdout) ? [] : [`${status.stdout}${status.stderr}`],
     ),
-    createVerdict('nothing happened that the journal does not announce', findUnjournaledActions(stage, begun.split('\n'))),
+    createVerdict('nothing happened that the journal does not announce', findUnjournaledActions(fixture, begun.split('\n'))),
     createVerdict('the other node was not touched', [
       ...(await readPackageChanges(cluster)).flatMap(({ host, name }) => (host === 'pve3' ? [name] : [])),
       ...world.guests.all.flatMap(({ home, node, title }) => (home === 'pve3' && node !== home ? [`${title} is on ${node}`] : [])),
@@ -108,7 +108,7 @@ async function verifyStopOnFullDisk(stage: ClusterFixture): Promise<readonly Ver
   ];
 }
 
-/** Upgrades, reboots, moves and HA maintenance in the world, each of which must be announced by a step of its node. */
+/** Returns the reboots, migrations and HA maintenance changes that happened without a matching step in the journal. */
 function findUnjournaledActions({ cluster, world }: ClusterFixture, begun: readonly string[]): string[] {
   const reboots = cluster.record.entries.flatMap((entry) => (entry.type === 'went-down' ? [`pve/${entry.host}/reboot`] : []));
   const others = world.log.entries.flatMap(({ event }) => {
@@ -117,7 +117,7 @@ function findUnjournaledActions({ cluster, world }: ClusterFixture, begun: reado
       return [`pve/${world.guest(event.vmid).home}/${event.from === world.guest(event.vmid).home ? 'drain' : 'return'}`];
     return [];
   });
-  // A move of an HA guest follows from its node's maintenance, before that node's drain looks at it.
+  // An HA guest starts moving when its node enters maintenance, which is before that node's drain step starts.
   const announced = (step: string) =>
     begun.includes(step) || (step.endsWith('/drain') && begun.includes(step.replace(/drain$/, 'maintenance-on')));
   return [...new Set([...reboots, ...others])].filter((step) => !announced(step));
@@ -127,23 +127,23 @@ function findMissingDiskAdvice(log: string): string[] {
   return /full/.test(log) && /free space/.test(log) ? [] : [log];
 }
 
-async function readLastServiceResult(stage: ClusterFixture): Promise<{ readonly log: string; readonly exitCode: string }> {
-  await runAsOperator(stage.cluster, 'journalctl --unit=proxroll --output=cat --no-pager --lines=12');
+async function readLastServiceResult(fixture: ClusterFixture): Promise<{ readonly log: string; readonly exitCode: string }> {
+  await runAsOperator(fixture.cluster, 'journalctl --unit=proxroll --output=cat --no-pager --lines=12');
   const log = await runOnOwnNode(
-    stage,
+    fixture,
     'journalctl --output=cat --no-pager _SYSTEMD_INVOCATION_ID=$(systemctl show --property=InvocationID --value proxroll.service)',
   );
-  return { log, exitCode: (await runOnOwnNode(stage, 'systemctl show --property=ExecMainStatus --value proxroll.service')).trim() };
+  return { log, exitCode: (await runOnOwnNode(fixture, 'systemctl show --property=ExecMainStatus --value proxroll.service')).trim() };
 }
 
-/** Runs a line on the carrier in the moment a step begins; the lab cannot see the small file system from outside. */
-async function runWhenStepStarts(stage: ClusterFixture, step: string, script: string): Promise<void> {
+/** Runs a command on pve1 as soon as a step starts. The wait runs on the node, because the lab cannot see the tmpfs from outside. */
+async function runWhenStepStarts(fixture: ClusterFixture, step: string, script: string): Promise<void> {
   const wait = `until grep -qs '"type":"step.started","step":"${step}"' ${folder}/runs/*/journal.jsonl; do sleep 0.02; done`;
-  await stage.cluster.ssh.run(getFirstNodeAddress(stage.cluster), `${wait}; ${script}`, 5 * 60_000);
+  await fixture.cluster.ssh.run(getFirstNodeAddress(fixture.cluster), `${wait}; ${script}`, 5 * 60_000);
 }
 
-async function waitForInactiveService(stage: ClusterFixture): Promise<void> {
+async function waitForInactiveService(fixture: ClusterFixture): Promise<void> {
   await pollUntil('the service to end', 5 * 60_000, async () =>
-    /^(inactive|failed)$/.test((await runOnOwnNode(stage, 'systemctl is-active proxroll.service || true')).trim()) ? true : undefined,
+    /^(inactive|failed)$/.test((await runOnOwnNode(fixture, 'systemctl is-active proxroll.service || true')).trim()) ? true : undefined,
   );
 }

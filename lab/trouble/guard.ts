@@ -1,4 +1,7 @@
-/** The node that carries the run reboots and stays dark: its peers speak up and give back what was borrowed for it. */
+/**
+ * In the `guard` proof, the node that runs proxroll stays off after its reboot. Its peers must raise an alert and revert its
+ * temporary changes.
+ */
 import { stayOffAfterReboot, restoreNodePower, setRebootDelay } from '../cluster/faults.ts';
 import { captureAsOperator } from '../operator/terminal.ts';
 import { watchProcesses } from '../verification/process-list.ts';
@@ -16,16 +19,16 @@ import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const peers = ['pve2', 'pve3'] as const;
 
-/** As configured below: the guard speaks when both deadlines are over. */
+/** The guard fires after the reboot and rejoin deadlines configured below have both expired. */
 const guardMs = 2 * 60_000;
 
 export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan);
-  const { cluster, carrier, world } = stage;
+  const fixture = await createClusterFixture(plan);
+  const { cluster, carrier, world } = fixture;
   const receivers = await startNotificationReceivers();
   await receivers.install(carrier.host);
-  await writeProxrollConfig(stage, ['excluded_nodes: [pve2, pve3]', 'deadlines:', '  reboot: 1', '  rejoin: 1', ...receivers.config]);
-  await runOnOwnNode(stage, 'systemctl daemon-reload');
+  await writeProxrollConfig(fixture, ['excluded_nodes: [pve2, pve3]', 'deadlines:', '  reboot: 1', '  rejoin: 1', ...receivers.config]);
+  await runOnOwnNode(fixture, 'systemctl daemon-reload');
   const processes = watchProcesses();
   const startedMs = Date.now();
   await startService(cluster);
@@ -34,12 +37,12 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   const timers = await Promise.all(peers.map((peer) => captureAsOperator(cluster, "systemctl list-timers --no-pager 'proxroll-*'", peer)));
   await pollUntil('pve1 dark', 60_000, () => Promise.resolve(carrier.host.isOn ? undefined : true));
   const darkMs = Date.now();
-  logWithElapsedTime(stage, 'pve1 went down for its reboot, and its plug is pulled');
-  const maintained = world.ha.node('pve1').requested;
+  logWithElapsedTime(fixture, 'pve1 went down for its reboot, and its plug is pulled');
+  const wasInMaintenance = world.ha.node('pve1').requested;
   await captureAsOperator(cluster, 'ha-manager status', 'pve2');
 
-  const spoke = await pollUntil('both peers to speak up', guardMs + 120_000, () => readPeerAlerts(stage), 1_000);
-  logWithElapsedTime(stage, `both peers have spoken, ${Math.round((spoke.atMs - darkMs) / 1000)} s after pve1 went dark`);
+  const alerts = await pollUntil('both peers to speak up', guardMs + 120_000, () => readPeerAlerts(fixture), 1_000);
+  logWithElapsedTime(fixture, `both peers have spoken, ${Math.round((alerts.atMs - darkMs) / 1000)} s after pve1 went dark`);
   for (const peer of peers)
     await captureAsOperator(
       cluster,
@@ -54,16 +57,16 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   await pollUntil('both peers to tell the receivers', 60_000, () =>
     Promise.resolve(receivers.arrived.filter(({ title }) => title.includes('is not back')).length >= 6 ? true : undefined),
   ).catch(() => undefined);
-  logWithElapsedTime(stage, `receivers were told: ${receivers.arrived.map(({ receiver, title }) => `${receiver}: ${title}`).join('; ')}`);
+  logWithElapsedTime(fixture, `receivers were told: ${receivers.arrived.map(({ receiver, title }) => `${receiver}: ${title}`).join('; ')}`);
   const quorate = peers.filter((peer) => cluster.record.quorumOn(peer)?.quorate === true);
 
-  // The firmware's time, and then as on any boot.
+  // Later reboots take only the normal firmware delay.
   setRebootDelay(carrier, 2_000);
   restoreNodePower(carrier);
   await cluster.whole(carrier, 120_000);
-  logWithElapsedTime(stage, 'pve1 plugged in again, and a member');
-  const ending = await resumeUntilFinished(stage, skipRepair);
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  logWithElapsedTime(fixture, 'pve1 plugged in again, and a member');
+  const ending = await resumeUntilFinished(fixture, skipRepair);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   const messages = verifyNotificationsReceived(receivers, [
     [/^started: 1 node \(lab\)$/],
     [/^pve1 is about to reboot \(lab\)$/],
@@ -76,24 +79,26 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
     ...(await verifyNoSecretLeaked(cluster, receivers.secrets, processes)),
     createVerdict(
       'both peers had a timer before the node went',
-      timers.flatMap(({ stdout }, at) => (stdout.includes('proxroll-guard-') ? [] : [`${peers[at] ?? ''}: ${stdout}`])),
+      timers.flatMap(({ stdout }, position) => (stdout.includes('proxroll-guard-') ? [] : [`${peers[position] ?? ''}: ${stdout}`])),
     ),
-    createVerdict('HA maintenance was on when it went', maintained ? [] : ['it was not']),
-    createVerdict('each peer told its own journal, naming the node and the run', spoke.wrong),
+    createVerdict('HA maintenance was on when it went', wasInMaintenance ? [] : ['it was not']),
+    createVerdict('each peer told its own journal, naming the node and the run', alerts.wrong),
     createVerdict(
       'they did not speak before the deadlines were over',
-      spoke.atMs - darkMs < guardMs - 15_000 ? [`after ${spoke.atMs - darkMs} ms`] : [],
+      alerts.atMs - darkMs < guardMs - 15_000 ? [`after ${alerts.atMs - darkMs} ms`] : [],
     ),
     createVerdict(
       'HA maintenance of the node was taken off by its peers',
-      cleared && listPeersThatEndedMaintenance(stage).length > 0 ? [] : [`asked by: ${listPeersThatEndedMaintenance(stage).join(', ')}`],
+      cleared && listPeersThatEndedMaintenance(fixture).length > 0
+        ? []
+        : [`asked by: ${listPeersThatEndedMaintenance(fixture).join(', ')}`],
     ),
     createVerdict('the peers kept quorum', quorate.length === peers.length ? [] : [`quorate: ${quorate.join(', ')}`]),
-    ...(await verifyFinalState(stage, evidence, ending, { patched: ['pve1'] })),
+    ...(await verifyFinalState(fixture, evidence, ending, { patched: ['pve1'] })),
   ];
 }
 
-/** @returns nothing before both have said it; then when, and what is wrong with the words */
+/** Returns `undefined` until both peers have logged an alert. Then it returns the time and any alerts with unexpected text. */
 async function readPeerAlerts({
   cluster,
 }: ClusterFixture): Promise<{ readonly atMs: number; readonly wrong: readonly string[] } | undefined> {

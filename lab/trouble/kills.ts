@@ -1,6 +1,6 @@
 /**
- * proxroll stands still once, which systemd notices by itself; then it is killed by SIGKILL again and again, at random moments spread over a whole
- * run, and started again each time.
+ * The `kills` proof first freezes proxroll once, which systemd's watchdog must notice. It then kills proxroll with SIGKILL at
+ * random moments throughout a run, and restarts it each time.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { verifySecondRunIsIdle } from '../verification/after-run.ts';
@@ -19,72 +19,83 @@ import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const killCount = 20;
 
-/** About what a run of three nodes takes at least that is taken up again so often: on a quiet machine a longer guess lost the last kill. */
+/**
+ * This is a low estimate for a three-node run with this many restarts. With a higher one, a run on an idle machine ended before
+ * the last kill.
+ */
 const runMs = 120_000;
 
-/** Refresh and fetch for three nodes, seven steps for a node, nine for the own one. Too low a number crowds the last kills, too high a one loses them. */
+/**
+ * A run has refresh and fetch steps for three nodes, seven steps per peer, and nine for its own node. A lower number would
+ * bunch up the last kills, and a higher one would miss them.
+ */
 const expectedStepCount = 29;
 
 interface Kill {
   readonly atMs: number;
-  /** How long the process had lived. */
+  /** How long the process had been running when it was killed. */
   readonly livedMs: number;
   readonly where: string;
 }
 
 export async function proveKills(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan);
+  const fixture = await createClusterFixture(plan);
   const moments = new SeededRandom(plan.seed).stream('kills');
   console.log(`\nseed ${plan.seed}`);
   const startedMs = Date.now();
-  const wentOn = await verifyWatchdogRecovery(stage);
+  const watchdogProblems = await verifyWatchdogRecovery(fixture);
   const done: Kill[] = [];
-  let bornMs = startedMs;
+  let processStartMs = startedMs;
   while (done.length < killCount) {
-    const left = 1 - Math.min(1, (await countFinishedSteps(stage)) / expectedStepCount);
+    const left = 1 - Math.min(1, (await countFinishedSteps(fixture)) / expectedStepCount);
     await delay((2 * moments.next() * runMs * left) / (killCount - done.length + 1));
-    if (await isRunFinished(stage)) break;
-    const kill = await killAndStart(stage, bornMs);
+    if (await isRunFinished(fixture)) break;
+    const kill = await killAndStart(fixture, processStartMs);
     if (kill === undefined) continue;
     done.push(kill);
-    bornMs = Date.now();
-    logWithElapsedTime(stage, `kill ${done.length}, after ${formatSeconds(kill.livedMs)}: ${kill.where}`);
+    processStartMs = Date.now();
+    logWithElapsedTime(fixture, `kill ${done.length}, after ${formatSeconds(kill.livedMs)}: ${kill.where}`);
   }
-  const ending = await resumeUntilFinished(stage, skipRepair);
+  const ending = await resumeUntilFinished(fixture, skipRepair);
   printSection(
     `kills, chosen by seed ${plan.seed}`,
     formatTable(
       ['kill', 'from systemctl start', 'the process had lived', 'in flight'],
-      done.map(({ atMs, livedMs, where }, at) => [String(at + 1), formatSeconds(atMs - startedMs), formatSeconds(livedMs), where]),
+      done.map(({ atMs, livedMs, where }, position) => [
+        String(position + 1),
+        formatSeconds(atMs - startedMs),
+        formatSeconds(livedMs),
+        where,
+      ]),
     ),
   );
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    createVerdict('systemd ended a proxroll that stood still, and the run went on by itself', wentOn),
+    createVerdict('systemd ended a proxroll that stood still, and the run went on by itself', watchdogProblems),
     createVerdict(
       `proxroll was killed ${killCount} times`,
       done.length === killCount ? [] : [`${done.length} times; the run was over before`],
     ),
-    ...(await verifyFinalState(stage, evidence, ending)),
-    ...(await verifySecondRunIsIdle(stage.cluster, stage.world, evidence)),
+    ...(await verifyFinalState(fixture, evidence, ending)),
+    ...(await verifySecondRunIsIdle(fixture.cluster, fixture.world, evidence)),
   ];
 }
 
-/** Starts the run with less patience than `proxroll.service` has. @returns what is wrong */
-async function verifyWatchdogRecovery(stage: ClusterFixture): Promise<readonly string[]> {
-  const { cluster, carrier } = stage;
+/** Starts the run with a shortened watchdog timeout, freezes the process, and returns any problems with its recovery. */
+async function verifyWatchdogRecovery(fixture: ClusterFixture): Promise<readonly string[]> {
+  const { cluster, carrier } = fixture;
   const folder = '/run/systemd/system/proxroll.service.d';
-  await runOnOwnNode(stage, `mkdir -p ${folder}; printf '[Service]\nWatchdogSec=10s\n' >${folder}/soon.conf; systemctl daemon-reload`);
+  await runOnOwnNode(fixture, `mkdir -p ${folder}; printf '[Service]\nWatchdogSec=10s\n' >${folder}/soon.conf; systemctl daemon-reload`);
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   await waitForJournalEvent(carrier, 'the first step', 120_000, ({ type }) => type === 'step.started');
-  // A process that goes on is left alone.
+  // This wait is longer than the timeout, to show that the watchdog leaves a healthy process alone.
   await delay(15_000);
   const before = (await readLatestJournalEntries(carrier)).length;
   await runOnOwnNode(
-    stage,
+    fixture,
     `rm -r ${folder}; systemctl daemon-reload; kill -STOP "$(systemctl show --property=MainPID --value proxroll.service)"`,
   );
-  logWithElapsedTime(stage, 'proxroll stands still');
+  logWithElapsedTime(fixture, 'proxroll stands still');
   const resumed = await waitForJournalEvent(carrier, 'the run taken up again', 60_000, ({ type }) => type === 'run.resumed', before).then(
     () => true,
     () => false,
@@ -104,13 +115,16 @@ async function isRunFinished({ carrier }: ClusterFixture): Promise<boolean> {
   return (await readLatestJournalEntries(carrier)).at(-1)?.event.type === 'run.finished';
 }
 
-/** Five starts in ten seconds are systemd's usual limit; an operator who is in such a hurry resets it. */
+/** By default systemd allows five starts in ten seconds, so the limit is reset if a start fails. */
 const startServiceScript =
   'systemctl start proxroll.service || { systemctl reset-failed proxroll.service && systemctl start proxroll.service; }';
 
-/** @returns nothing when there was no process to kill: its node rebooted, or the run paused, and an operator has started it again */
-async function killAndStart(stage: ClusterFixture, bornMs: number): Promise<Kill | undefined> {
-  const { cluster, carrier } = stage;
+/**
+ * Kills and restarts the service. Returns `undefined` if there was no process to kill, because the node was rebooting or the
+ * run had paused.
+ */
+async function killAndStart(fixture: ClusterFixture, processStartMs: number): Promise<Kill | undefined> {
+  const { cluster, carrier } = fixture;
   const kill = 'systemctl kill -s KILL proxroll.service';
   const gone = 'while [ "$(systemctl show --property=MainPID --value proxroll.service)" = "$pid" ]; do sleep 0.02; done';
   const script = `pid=$(systemctl show --property=MainPID --value proxroll.service)
@@ -118,28 +132,32 @@ if [ "$pid" = 0 ]; then exit 3; fi
 ${kill}; ${gone}; date +%s%3N; ${startServiceScript}`;
   const { exitCode, stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), script, 30_000);
   const atMs = Number(/^\d{13}$/m.exec(stdout)?.[0] ?? Number.NaN);
-  // The node may be on its way down, by the run's own order: then nothing can be started before it is back.
-  if (exitCode !== 0) await waitForServiceRunning(stage);
+  // The run may have just rebooted its own node, and then nothing can be started until the node is back.
+  if (exitCode !== 0) await waitForServiceRunning(fixture);
   if (Number.isNaN(atMs)) return undefined;
   const before = (await readLatestJournalEntries(carrier)).filter(({ at }) => at <= atMs);
-  return { atMs, livedMs: Math.max(0, atMs - bornMs), where: before.length === 0 ? 'before the run began' : describeRunningSteps(before) };
+  return {
+    atMs,
+    livedMs: Math.max(0, atMs - processStartMs),
+    where: before.length === 0 ? 'before the run began' : describeRunningSteps(before),
+  };
 }
 
-/** How long an operator leaves it to the boot unit. */
+/** The lab gives the boot unit this long to resume the run before it starts the service itself. */
 const bootUnitTimeoutMs = 10_000;
 
-/** After a reboot the boot unit starts it; after a pause, or when it cannot, an operator does. */
-async function waitForServiceRunning(stage: ClusterFixture): Promise<void> {
-  const { cluster, carrier } = stage;
-  const look = 'test "$(systemctl show --property=MainPID --value proxroll.service)" != 0';
+/** Waits for the boot unit to resume the run after a reboot. After a pause, or if the unit does nothing, it starts the service itself. */
+async function waitForServiceRunning(fixture: ClusterFixture): Promise<void> {
+  const { cluster, carrier } = fixture;
+  const probe = 'test "$(systemctl show --property=MainPID --value proxroll.service)" != 0';
   let idleSinceMs: number | undefined;
   await pollUntil('proxroll at work again', 120_000, async () => {
-    if (await isRunFinished(stage)) return true;
-    const { exitCode } = await cluster.ssh.try(getFirstNodeAddress(cluster), look, 10_000);
+    if (await isRunFinished(fixture)) return true;
+    const { exitCode } = await cluster.ssh.try(getFirstNodeAddress(cluster), probe, 10_000);
     if (exitCode === 0) return true;
     idleSinceMs = exitCode === 255 ? undefined : (idleSinceMs ?? Date.now());
     const last = (await readLatestJournalEntries(carrier)).at(-1)?.event;
-    if (last?.type === 'run.paused') logWithElapsedTime(stage, `the run paused: ${last.what} [${last.code}]; it is started again`);
+    if (last?.type === 'run.paused') logWithElapsedTime(fixture, `the run paused: ${last.what} [${last.code}]; it is started again`);
     else if (idleSinceMs === undefined || Date.now() - idleSinceMs < bootUnitTimeoutMs) return undefined;
     await runAsOperator(cluster, startServiceScript);
     return undefined;

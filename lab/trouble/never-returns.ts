@@ -1,4 +1,7 @@
-/** A peer that does not come back from its reboot: the run pauses, touches nothing else, and goes on when the node is back. */
+/**
+ * In the `never-returns` proof, a peer stays off after its reboot. The run must pause, change nothing else, and continue when
+ * the node is back.
+ */
 import { readPackageVersions } from '../verification/evidence.ts';
 import { stayOffAfterReboot, restoreNodePower, setRebootDelay } from '../cluster/faults.ts';
 import { getFirstNodeAddress, runAsOperator } from '../operator/terminal.ts';
@@ -15,18 +18,18 @@ import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 const others = ['pve1', 'pve3'] as const;
 
 export async function proveNeverReturns(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan, { config: ['deadlines:', '  reboot: 1', '  rejoin: 2'] });
-  const { cluster } = stage;
+  const fixture = await createClusterFixture(plan, { config: ['deadlines:', '  reboot: 1', '  rejoin: 2'] });
+  const { cluster } = fixture;
   const lost = cluster.node('pve2');
   stayOffAfterReboot(lost);
   const startedMs = Date.now();
   await startService(cluster);
   const { phase } = await waitForServiceEnd(cluster);
-  logWithElapsedTime(stage, `pve2 went down for its reboot and stays dark; the run is ${phase}`);
+  logWithElapsedTime(fixture, `pve2 went down for its reboot and stays dark; the run is ${phase}`);
   await runAsOperator(cluster, 'proxroll status');
   await runAsOperator(cluster, 'corosync-quorumtool -s');
   const { paused } = await readProxrollStatus(cluster);
-  const stood = [
+  const verdictsWhileStopped = [
     createVerdict(
       'the run paused with reboot.deadline',
       paused?.code === 'reboot.deadline' ? [] : [`${phase}: ${paused?.code ?? 'no code'}`],
@@ -39,18 +42,18 @@ export async function proveNeverReturns(plan: FaultProofOptions): Promise<readon
       'the others kept quorum',
       others.filter((name) => cluster.record.quorumOn(name)?.quorate !== true),
     ),
-    createVerdict('no other node was touched', await listChangesOnOtherNodes(stage)),
-    createVerdict('every VM runs, away from the lost node', findStrandedGuests(stage)),
-    createVerdict('proxroll loans names what is borrowed, and how to give it back', await findUnlistedTemporaryChanges(stage)),
+    createVerdict('no other node was touched', await listChangesOnOtherNodes(fixture)),
+    createVerdict('every VM runs, away from the lost node', findStrandedGuests(fixture)),
+    createVerdict('proxroll loans names what is borrowed, and how to give it back', await findUnlistedTemporaryChanges(fixture)),
   ];
   setRebootDelay(lost, 2_000);
   restoreNodePower(lost);
   await cluster.whole(lost, 120_000);
-  logWithElapsedTime(stage, 'pve2 is back, and a member');
+  logWithElapsedTime(fixture, 'pve2 is back, and a member');
   await runAsOperator(cluster, 'proxroll resume');
-  const ending = await resumeUntilFinished(stage, skipRepair);
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
-  return [...stood, ...(await verifyFinalState(stage, evidence, ending))];
+  const ending = await resumeUntilFinished(fixture, skipRepair);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
+  return [...verdictsWhileStopped, ...(await verifyFinalState(fixture, evidence, ending))];
 }
 
 async function listChangesOnOtherNodes({ cluster }: ClusterFixture): Promise<readonly string[]> {
@@ -72,10 +75,10 @@ function findStrandedGuests({ world }: ClusterFixture): string[] {
   );
 }
 
-/** HA maintenance and both of its guests. */
-async function findUnlistedTemporaryChanges(stage: ClusterFixture): Promise<string[]> {
-  const { stdout } = await stage.cluster.ssh.try(getFirstNodeAddress(stage.cluster), 'proxroll loans');
-  console.log(`\nproxroll loans\n${await runOnOwnNode(stage, 'proxroll loans')}`);
+/** Expects `proxroll loans` to list the HA maintenance of pve2 and both of its VMs. */
+async function findUnlistedTemporaryChanges(fixture: ClusterFixture): Promise<string[]> {
+  const { stdout } = await fixture.cluster.ssh.try(getFirstNodeAddress(fixture.cluster), 'proxroll loans');
+  console.log(`\nproxroll loans\n${await runOnOwnNode(fixture, 'proxroll loans')}`);
   const wanted = ['pve2 is in HA maintenance', 'vm 111', 'vm 112', 'node-maintenance disable pve2'];
   return wanted.filter((text) => !stdout.includes(text)).map((text) => `it does not say: ${text}`);
 }

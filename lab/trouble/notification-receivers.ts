@@ -1,4 +1,7 @@
-/** Receivers of messages on the lab's own address, as strict as the real ones, and the secrets with which proxroll tells them. */
+/**
+ * This file runs notification receivers on the lab's address that are as strict as the real ones, and provides the secrets that
+ * proxroll needs for them.
+ */
 import { createServer } from 'node:http';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +10,6 @@ import { switchAddress } from '../hosts/network.ts';
 import type { SimHttpService } from '../../sim/runtime/http.ts';
 import type { LabHost } from '../hosts/lab-host.ts';
 
-/** One message that arrived. */
 export interface ReceivedNotification {
   readonly receiver: string;
   readonly title: string;
@@ -15,17 +17,17 @@ export interface ReceivedNotification {
 }
 
 export interface NotificationReceivers {
-  /** For `config.yaml`. */
+  /** The lines that configure these receivers in `config.yaml`. */
   readonly config: readonly string[];
   readonly secrets: readonly string[];
   readonly arrived: readonly ReceivedNotification[];
-  /** Puts the secrets where the config says they are: a file, a credential of systemd, the environment of the service. */
+  /** Stores the secrets where the configuration expects them: in a file, a systemd credential, and the service's environment. */
   install(host: LabHost): Promise<void>;
 }
 
 const secrets = { phone: 'tk_LabFileSecret-4711', own: 'A.LabCredential-0815', hook: 'LabEnvSecret-1234-in-the-path' } as const;
 
-/** Listens until the lab ends. */
+/** Starts the receivers, which listen until the lab ends. */
 export async function startNotificationReceivers(): Promise<NotificationReceivers> {
   const arrived: ReceivedNotification[] = [];
   const listen = async (receiver: string, service: SimHttpService, kept: () => readonly { readonly title: string }[]): Promise<number> => {

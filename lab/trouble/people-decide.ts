@@ -1,4 +1,7 @@
-/** What people decide: the plan that the timer may carry out, a pause after a node, and windows in which it goes on. */
+/**
+ * The `people-decide` proof covers an operator's controls: approving a plan for the timer, pausing after a node, and
+ * maintenance windows.
+ */
 import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
 import { readPackageChanges } from '../verification/evidence.ts';
 import { captureAsOperator } from '../operator/terminal.ts';
@@ -15,30 +18,30 @@ import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Verdict } from '../verification/verdict.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
-/** It is published when all others of the release are approved. */
+/** This package is published only after the rest of the release has been approved. */
 const latePackage = 'pve-firewall';
 
 export async function provePeopleDecide(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan, { upgrade: false });
-  const { cluster, carrier, world } = stage;
+  const fixture = await createClusterFixture(plan, { upgrade: false });
+  const { cluster, carrier, world } = fixture;
   const homes = new Map(world.guests.all.map(({ vmid, node }) => [vmid, node]));
-  await writeProxrollConfig(stage, buildWindowConfig(0, 24));
+  await writeProxrollConfig(fixture, buildWindowConfig(0, 24));
   await cluster.repository.add(listProxmoxPackages('trixie', 'v2').filter(({ name }) => name !== latePackage));
   await captureAsOperator(cluster, 'proxroll approve --yes');
   await cluster.repository.publish('v2');
-  const waited = await runFromTimer(stage);
+  const waited = await runFromTimer(fixture);
   const untouched = (await readPackageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`);
 
   await captureAsOperator(cluster, 'proxroll approve --yes');
   const startedMs = Date.now();
-  const running = runFromTimer(stage);
+  const running = runFromTimer(fixture);
   const isUpgrade = (event: RunEvent) => event.type === 'step.started' && /^pve\/\w+\/upgrade$/.test(event.step);
   await waitForJournalEvent(carrier, 'the first upgrade', 5 * 60_000, isUpgrade);
   const logs = 'cat /var/lib/proxroll/runs/*/upgrade-*.log 2>/dev/null || true';
-  const begun = await pollUntil('the log of apt', 60_000, async () => (await runOnOwnNode(stage, logs)).trimEnd() || undefined, 100);
+  const begun = await pollUntil('the log of apt', 60_000, async () => (await runOnOwnNode(fixture, logs)).trimEnd() || undefined, 100);
   await captureAsOperator(cluster, 'proxroll pause --after-node');
   await running;
-  const whole = await runOnOwnNode(stage, logs);
+  const whole = await runOnOwnNode(fixture, logs);
   const paused = await readProxrollStatus(cluster);
   const away = world.guests.all.filter(({ vmid, node }) => homes.get(vmid) !== node).map(({ title }) => title);
   const between = [
@@ -51,13 +54,13 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
     await verifyNoTemporaryChanges(cluster),
   ];
 
-  await writeProxrollConfig(stage, buildWindowConfig(3, 1));
+  await writeProxrollConfig(fixture, buildWindowConfig(3, 1));
   await captureAsOperator(cluster, 'proxroll resume');
   const closed = await readProxrollStatus(cluster);
-  await writeProxrollConfig(stage, buildWindowConfig(0, 24));
-  await runFromTimer(stage);
+  await writeProxrollConfig(fixture, buildWindowConfig(0, 24));
+  await runFromTimer(fixture);
   const { phase } = await readProxrollStatus(cluster);
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
     createVerdict('a package that was added since the approval is named, and the timer waits', [
       ...(/has changed since plan \w+ was approved/.test(waited) && waited.includes(`${latePackage} from `) ? [] : [waited]),
@@ -69,31 +72,35 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
     ),
     ...between,
     createVerdict('outside of its windows the run waits', closed.paused?.code === 'window.closed' ? [] : [JSON.stringify(closed.paused)]),
-    ...(await verifyFinalState(stage, evidence, { phase, pauses: [], resumes: 2 })),
+    ...(await verifyFinalState(fixture, evidence, { phase, pauses: [], resumes: 2 })),
   ];
 }
 
-/** @param inHours when it opens, from the beginning of this hour on */
+/**
+ * Returns a configuration with one daily window.
+ *
+ * @param inHours The number of hours from the start of the current hour until the window opens.
+ */
 function buildWindowConfig(inHours: number, hours: number): readonly string[] {
   const from = new Date().getUTCHours() + inHours;
   const clock = (hour: number) => `${String(hour % 24).padStart(2, '0')}:00`;
   return ['timer: approved-plans', 'time_zone: UTC', 'windows:', `  - daily ${clock(from)}-${clock(from + hours)}`];
 }
 
-/** Lets the timer start the service at once, and waits for the end. @returns its log */
-async function runFromTimer(stage: ClusterFixture): Promise<string> {
-  const invocation = () => runOnOwnNode(stage, 'systemctl show --property=InvocationID --value proxroll.service');
+/** Makes the timer start the service now, waits for the service to end, and returns its log. */
+async function runFromTimer(fixture: ClusterFixture): Promise<string> {
+  const invocation = () => runOnOwnNode(fixture, 'systemctl show --property=InvocationID --value proxroll.service');
   const before = await invocation();
   const now = '[Timer]\\nOnCalendar=\\nOnActiveSec=1\\nAccuracySec=100ms\\n';
-  logWithElapsedTime(stage, 'the time of proxroll.timer has come');
+  logWithElapsedTime(fixture, 'the time of proxroll.timer has come');
   await runOnOwnNode(
-    stage,
+    fixture,
     `mkdir -p /run/systemd/system/proxroll.timer.d; printf '${now}' >/run/systemd/system/proxroll.timer.d/lab.conf
 systemctl daemon-reload; systemctl restart proxroll.timer`,
   );
   await pollUntil('the timer to start the service', 30_000, async () => ((await invocation()) === before ? undefined : true));
-  await waitForServiceEnd(stage.cluster);
-  const log = await runOnOwnNode(stage, 'journalctl --unit=proxroll.service --output=cat --no-pager --lines=40');
+  await waitForServiceEnd(fixture.cluster);
+  const log = await runOnOwnNode(fixture, 'journalctl --unit=proxroll.service --output=cat --no-pager --lines=40');
   console.log(log);
   return log;
 }

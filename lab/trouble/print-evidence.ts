@@ -1,4 +1,4 @@
-/** The evidence of one trouble, as people read it. */
+/** This file prints the evidence of a fault proof. */
 import { gatherEvidence } from '../verification/gather-evidence.ts';
 import { listCompletedMigrations } from '../verification/evidence.ts';
 import {
@@ -15,17 +15,21 @@ import { runOnOwnNode } from './fixture.ts';
 import type { RunEvidence } from '../verification/verdict.ts';
 import type { ClusterFixture } from './fixture.ts';
 
-/** Reads it off the hosts and prints it. @param startedMs when the service was started */
-export async function gatherAndPrintEvidence(stage: ClusterFixture, startedMs: number): Promise<RunEvidence> {
-  const { cluster, world, beganMs } = stage;
+/**
+ * Reads the evidence from the hosts and prints it.
+ *
+ * @param startedMs The time at which the service was started.
+ */
+export async function gatherAndPrintEvidence(fixture: ClusterFixture, startedMs: number): Promise<RunEvidence> {
+  const { cluster, world, beganMs } = fixture;
   const evidence = await gatherEvidence(cluster, world, beganMs);
   printSection('boots', formatBootTable(evidence));
   printSection('order and times, from systemctl start', formatNodeTimeline(evidence, listCompletedMigrations(world), startedMs));
-  printSection('every time a node was away', formatAbsences(stage, evidence, startedMs));
+  printSection('every time a node was away', formatAbsences(fixture, evidence, startedMs));
   printSection("corosync's own quorum log", formatQuorumLog(evidence, startedMs));
   printSection('guests', formatGuestTable(evidence));
   const { run } = await readProxrollStatus(cluster);
-  if (run !== undefined) printSection(`proxroll history ${run}`, await runOnOwnNode(stage, `proxroll history ${run}`));
+  if (run !== undefined) printSection(`proxroll history ${run}`, await runOnOwnNode(fixture, `proxroll history ${run}`));
   return evidence;
 }
 
@@ -36,7 +40,7 @@ function formatAbsences({ cluster }: ClusterFixture, { away }: RunEvidence, star
   return formatTable(
     ['node', 'how', 'from', 'until member again'],
     away.map(({ host, fromMs, toMs }) => {
-      // The others miss a node before it is dark when it leaves in good order, and after that when it does not.
+      // In an orderly shutdown, the peers notice a node's absence before it is off. In a power cut, they notice it afterwards.
       const down = downs.filter((entry) => entry.host === host && entry.atMs <= toMs).at(-1);
       return [host, down === undefined ? '' : how[down.how], since(fromMs), `${since(toMs)} (${formatSeconds(toMs - fromMs)})`];
     }),

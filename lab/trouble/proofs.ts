@@ -1,15 +1,15 @@
-/** Every trouble the lab makes, in the order in which they are run. */
+/** This file lists the fault proofs of the `trouble` command in the order in which they run. */
 import type { Verdict } from '../verification/verdict.ts';
 import type { FaultProofOptions } from './fixture.ts';
 
 export interface FaultProof {
   readonly name: string;
   readonly title: string;
-  /** @returns every obligation with whether it held; the evidence has been printed @throws Error when it could not be carried out */
+  /** Imports the function that runs the proof. That function prints its evidence, and throws if the proof cannot be performed. */
   readonly prove: () => Promise<(plan: FaultProofOptions) => Promise<readonly Verdict[]>>;
 }
 
-/** Each is loaded when it is run, in a lab of its own. */
+/** Each proof is imported only when it runs, in its own lab. */
 export const faultProofs: readonly FaultProof[] = [
   { name: 'kills', title: 'proxroll killed at twenty moments of a run', prove: async () => (await import('./kills.ts')).proveKills },
   {

@@ -1,4 +1,4 @@
-/** Runs troubles one after the other or a few at once, each in a lab of its own, and adds up what held. */
+/** This file runs fault proofs, each in its own lab and possibly several at once, and summarizes their verdicts. */
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runInLabNamespaces } from '../isolation/namespaces.ts';
@@ -12,10 +12,10 @@ import type { Verdict } from '../verification/verdict.ts';
 
 export interface FaultProofRequest {
   readonly deb: string;
-  /** Names of proofs; empty means all. */
+  /** The names of the proofs to run. An empty list runs all of them. */
   readonly only: readonly string[];
   readonly seed: number;
-  /** How many labs at the same time. */
+  /** The number of labs that run at the same time. */
   readonly atOnce: number;
 }
 
@@ -25,34 +25,37 @@ interface FaultProofResult {
   readonly verdicts: readonly Verdict[];
 }
 
-/** Where the process inside leaves its verdicts for the one outside. */
+/** The process inside the namespaces writes its verdicts to this file for the process outside. */
 const verdictsFileName = 'verdicts.json';
 
-/** @returns names that no proof has */
 export function findUnknownFaultProofs(only: readonly string[]): readonly string[] {
   return only.filter((name) => findFaultProof(name) === undefined);
 }
 
-/** @returns the exit code */
+/** Runs the selected proofs and returns the exit code. */
 export async function runFaultProofs(request: FaultProofRequest, stop: AbortSignal): Promise<number> {
   const names = faultProofs.map(({ name }) => name).filter((name) => request.only.length === 0 || request.only.includes(name));
   const waiting = [...names];
-  const proved: FaultProofResult[] = [];
+  const results: FaultProofResult[] = [];
   const beganMs = Date.now();
   const work = async () => {
     for (let name = waiting.shift(); name !== undefined && !stop.aborted; name = waiting.shift())
-      proved.push(await runFaultProofInNewLab(name, request, stop, names.length > 1 && request.atOnce > 1));
+      results.push(await runFaultProofInNewLab(name, request, stop, names.length > 1 && request.atOnce > 1));
   };
   await Promise.all(Array.from({ length: request.atOnce }, work));
   if (stop.aborted) return 130;
   printSummary(
-    names.flatMap((name) => proved.filter((each) => each.name === name)),
+    names.flatMap((name) => results.filter((each) => each.name === name)),
     Date.now() - beganMs,
   );
-  return proved.every(({ verdicts }) => verdicts.every(({ held }) => held)) ? 0 : 1;
+  return results.every(({ verdicts }) => verdicts.every(({ held }) => held)) ? 0 : 1;
 }
 
-/** Inside the lab: carries out one proof and leaves its verdicts. @throws Error when it could not be carried out */
+/**
+ * Runs one proof inside the lab's namespaces and saves its verdicts.
+ *
+ * @throws Error if the proof cannot be performed.
+ */
 export async function proveFaultInCurrentLab(name: string, labRun: LabRun, deb: string, seed: number): Promise<readonly Verdict[]> {
   const proof = findFaultProof(name);
   if (proof === undefined) throw new Error(`the lab has no trouble called ${name}`);
@@ -64,22 +67,26 @@ export async function proveFaultInCurrentLab(name: string, labRun: LabRun, deb: 
   return verdicts;
 }
 
-/** @param aside its output is shown when it is over, as others go on at the same time */
+/**
+ * Runs one proof in its own lab.
+ *
+ * @param bufferOutput Whether to print the output only at the end, because other proofs run at the same time.
+ */
 async function runFaultProofInNewLab(
   name: string,
   { deb, seed }: FaultProofRequest,
   stop: AbortSignal,
-  aside: boolean,
+  bufferOutput: boolean,
 ): Promise<FaultProofResult> {
   const labRun = await createLabRun();
   const beganMs = Date.now();
-  const screen = aside ? await open(join(labRun.folder, 'output'), 'w+') : undefined;
+  const outputFile = bufferOutput ? await open(join(labRun.folder, 'output'), 'w+') : undefined;
   try {
-    const exitCode = await runInLabNamespaces(labRun, ['trouble', deb, '--only', name, '--seed', String(seed)], stop, screen?.fd);
-    if (screen !== undefined) process.stdout.write(await readFile(join(labRun.folder, 'output'), 'utf8'));
+    const exitCode = await runInLabNamespaces(labRun, ['trouble', deb, '--only', name, '--seed', String(seed)], stop, outputFile?.fd);
+    if (outputFile !== undefined) process.stdout.write(await readFile(join(labRun.folder, 'output'), 'utf8'));
     return { name, tookMs: Date.now() - beganMs, verdicts: await readVerdicts(labRun, exitCode) };
   } finally {
-    await screen?.close();
+    await outputFile?.close();
     await removeLabRun(labRun);
   }
 }
@@ -90,16 +97,16 @@ async function readVerdicts(labRun: LabRun, exitCode: number): Promise<readonly 
   return [createVerdict('it could be carried out', [`it broke off with exit code ${exitCode}`])];
 }
 
-function printSummary(proved: readonly FaultProofResult[], tookMs: number): void {
+function printSummary(results: readonly FaultProofResult[], tookMs: number): void {
   printHeading(`troubles, ${formatSeconds(tookMs)} in all`);
   const held = (verdicts: readonly Verdict[]) => verdicts.filter((each) => each.held).length;
   console.log(
     formatTable(
       ['trouble', 'time', 'obligations', 'held'],
-      proved.map(({ name, tookMs: own, verdicts }) => [name, formatSeconds(own), String(verdicts.length), String(held(verdicts))]),
+      results.map(({ name, tookMs: own, verdicts }) => [name, formatSeconds(own), String(verdicts.length), String(held(verdicts))]),
     ),
   );
-  const broken = proved.flatMap(({ name, verdicts }) =>
+  const broken = results.flatMap(({ name, verdicts }) =>
     verdicts.filter((each) => !each.held).map((each) => ({ ...each, obligation: `${name}: ${each.obligation}` })),
   );
   if (broken.length > 0) printSection('what did not hold', formatVerdictLines(broken));

@@ -1,4 +1,7 @@
-/** proxroll on two nodes, started on both at the same moment, twenty times: never two runs, and the loser names the holder. */
+/**
+ * The `two-agents` proof starts proxroll on two nodes at the same moment, twenty times. Two runs must never overlap, and the
+ * loser must name the lock holder.
+ */
 import { installPackage, publishUpgrade } from '../operator/install.ts';
 import { printSection, formatSeconds, formatTable } from '../verification/report.ts';
 import { pollUntil } from '../hosts/ssh.ts';
@@ -13,18 +16,18 @@ import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const rounds = 20;
 
-/** From the order to the moment at which both say `systemctl start`. */
+/** Both nodes are told this far in advance when to run `systemctl start`. */
 const leadMs = 1_500;
 
-/** One agent's part in a round. */
+/** What proxroll did on one node in one round. */
 interface AgentResult {
   readonly node: string;
-  /** When `systemctl start` was typed. */
+  /** The time at which `systemctl start` was run. */
   readonly startedMs: number;
-  /** Its run, when it began one. */
+  /** The run that this node started, if any. */
   readonly run: (Interval & { readonly id: string }) | undefined;
   readonly exitCode: number;
-  /** What it said when it began none. */
+  /** The message that proxroll logged if it started no run. */
   readonly refusal: string;
 }
 
@@ -32,21 +35,21 @@ interface Round {
   readonly number: number;
   readonly work: boolean;
   readonly parts: readonly AgentResult[];
-  /** What the round left of the lock. */
+  /** The lock files that were left after the round. */
   readonly lockLeft: string;
 }
 
 export async function proveTwoAgents(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan, { upgrade: false });
-  const agents = [stage.cluster.node('pve1'), stage.cluster.node('pve2')];
-  await installPackage(stage.cluster, plan.deb, 'pve2');
-  // The last round has work, on the node that carries neither.
-  for (const { name } of agents) await writeProxrollConfig(stage, ['excluded_nodes: [pve1, pve2]'], name);
+  const fixture = await createClusterFixture(plan, { upgrade: false });
+  const agents = [fixture.cluster.node('pve1'), fixture.cluster.node('pve2')];
+  await installPackage(fixture.cluster, plan.deb, 'pve2');
+  // Only the last round has upgrades to install, and only on pve3, which does not run proxroll.
+  for (const { name } of agents) await writeProxrollConfig(fixture, ['excluded_nodes: [pve1, pve2]'], name);
   const done: Round[] = [];
   for (let number = 1; number <= rounds; number++) {
     const work = number === rounds;
-    if (work) await publishUpgrade(stage.cluster);
-    done.push(await runRound(stage, agents, number, work));
+    if (work) await publishUpgrade(fixture.cluster);
+    done.push(await runRound(fixture, agents, number, work));
   }
   printSection('rounds', formatRounds(done));
   const both = done.filter(({ parts }) => parts.every(({ run }) => run !== undefined));
@@ -79,14 +82,14 @@ export async function proveTwoAgents(plan: FaultProofOptions): Promise<readonly 
     createVerdict('in most rounds there was a loser', both.length * 2 < rounds ? [] : [`two runs in ${both.length} of ${rounds}`]),
     createVerdict(
       'the work was done once',
-      countReboots(stage, 'pve3') === 1 ? [] : [`pve3 was rebooted ${countReboots(stage, 'pve3')} times`],
+      countReboots(fixture, 'pve3') === 1 ? [] : [`pve3 was rebooted ${countReboots(fixture, 'pve3')} times`],
     ),
-    await verifyNoTransientUnits(stage.cluster),
+    await verifyNoTransientUnits(fixture.cluster),
   ];
 }
 
-async function runRound(stage: ClusterFixture, agents: readonly LabNode[], number: number, work: boolean): Promise<Round> {
-  const { cluster } = stage;
+async function runRound(fixture: ClusterFixture, agents: readonly LabNode[], number: number, work: boolean): Promise<Round> {
+  const { cluster } = fixture;
   const before = new Map(await Promise.all(agents.map(async (agent) => [agent.name, await listRunIds(agent)] as const)));
   const atMs = Date.now() + leadMs;
   const script = `systemctl reset-failed proxroll.service 2>/dev/null
@@ -95,11 +98,11 @@ while [ "$(date +%s%3N)" -lt ${atMs} ]; do sleep 0.005; done; date +%s%3N; syste
   await pollUntil(
     `the end of round ${number}`,
     10 * 60_000,
-    async () => ((await Promise.all(agents.map((agent) => isIdle(stage, agent)))).every((idle) => idle) ? true : undefined),
+    async () => ((await Promise.all(agents.map((agent) => isIdle(fixture, agent)))).every((idle) => idle) ? true : undefined),
     250,
   );
   const parts = await Promise.all(
-    agents.map(async (agent, at): Promise<AgentResult> => {
+    agents.map(async (agent, position): Promise<AgentResult> => {
       const own = (await readRunJournals(agent)).find(({ run: id }) => before.get(agent.name)?.has(id) !== true);
       const entries = parseJournalLines(own?.lines ?? []);
       const ended = entries.find(({ event }) => event.type === 'run.finished')?.at ?? Infinity;
@@ -107,7 +110,7 @@ while [ "$(date +%s%3N)" -lt ${atMs} ]; do sleep 0.005; done; date +%s%3N; syste
       const log = `systemctl show --property=ExecMainStatus --value proxroll.service; journalctl --identifier=proxroll --since=@${Math.floor(atMs / 1000)} --output=cat --no-pager`;
       const [exitCode, ...lines] = (await cluster.ssh.run(agent.address, log)).split('\n');
       const refusal = run === undefined ? lines.filter((line) => line !== '').join(' / ') : '';
-      return { node: agent.name, startedMs: Number(started[at]?.trim()), run, exitCode: Number(exitCode), refusal };
+      return { node: agent.name, startedMs: Number(started[position]?.trim()), run, exitCode: Number(exitCode), refusal };
     }),
   );
   const lockLeft = await cluster.ssh.run(
@@ -152,7 +155,7 @@ function getMaxStartGapMs(done: readonly Round[]): number {
   return Math.max(...done.map(getStartGapMs));
 }
 
-/** A run counts from its first line to its last. */
+/** A run lasts from the first entry of its journal to the last. */
 function hasOverlappingRuns({ parts: [one, other] }: Round): boolean {
   if (one?.run === undefined || other?.run === undefined) return false;
   return one.run.fromMs <= other.run.toMs && other.run.fromMs <= one.run.toMs;

@@ -1,4 +1,7 @@
-/** The node that carries proxroll loses its power three times in one run: in mid-drain, in mid-upgrade, and while it reboots. */
+/**
+ * In the `unplug-own` proof, the node that runs proxroll loses power three times in one run: during its drain, its upgrade and
+ * its reboot.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runAsOperator } from '../operator/terminal.ts';
@@ -16,70 +19,70 @@ import type { Verdict } from '../verification/verdict.ts';
 import type { RunEndSummary, ReportedPause } from '../operator/resume.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
-/** The other nodes have their turns first. */
+/** The timeout is long because the other nodes are patched first. */
 const turnTimeoutMs = 8 * 60_000;
 
-/** Each power cut with what the journal said then, and how the run went on. */
+/** One power cut, and whether it happened during the intended step. */
 interface PowerCut {
   readonly when: string;
   readonly ok: boolean;
-  /** How many entries the journal had then. */
+  /** The number of journal entries at the time of the power cut. */
   readonly entries: number;
 }
 
 export async function proveUnplugOwn(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const stage = await createClusterFixture(plan);
+  const fixture = await createClusterFixture(plan);
   const startedMs = Date.now();
-  await startService(stage.cluster);
+  await startService(fixture.cluster);
   const pauses: ReportedPause[] = [];
 
-  await waitForJournalEvent(stage.carrier, 'the drain of pve1', turnTimeoutMs, matchStepStarted('pve/pve1/drain'));
-  await pollUntil('a migration', 30_000, () => Promise.resolve(stage.world.migrations.size > 0 || undefined), 20);
-  const moving = [...stage.world.migrations].map(({ guest }) => guest.title);
-  const inDrain = await cutPower(stage, `in mid-drain, ${moving.join(' and ')} on the way`, 'pve/pve1/drain');
-  await resumeUntilEvent(stage, inDrain, pauses, matchStepStarted('pve/pve1/upgrade'));
+  await waitForJournalEvent(fixture.carrier, 'the drain of pve1', turnTimeoutMs, matchStepStarted('pve/pve1/drain'));
+  await pollUntil('a migration', 30_000, () => Promise.resolve(fixture.world.migrations.size > 0 || undefined), 20);
+  const moving = [...fixture.world.migrations].map(({ guest }) => guest.title);
+  const inDrain = await cutPower(fixture, `in mid-drain, ${moving.join(' and ')} on the way`, 'pve/pve1/drain');
+  await resumeUntilEvent(fixture, inDrain, pauses, matchStepStarted('pve/pve1/upgrade'));
 
-  await waitForDpkgProgress(stage);
-  const inUpgrade = await cutPower(stage, 'in mid-upgrade, dpkg at work', 'pve/pve1/upgrade');
-  await resumeUntilEvent(stage, inUpgrade, pauses, matchStepStarted('pve/pve1/reboot'));
+  await waitForDpkgProgress(fixture);
+  const inUpgrade = await cutPower(fixture, 'in mid-upgrade, dpkg at work', 'pve/pve1/upgrade');
+  await resumeUntilEvent(fixture, inUpgrade, pauses, matchStepStarted('pve/pve1/reboot'));
 
-  const { record } = stage.cluster;
+  const { record } = fixture.cluster;
   const down = () => record.entries.some((entry) => entry.type === 'went-down' && entry.host === 'pve1' && entry.how === 'reboot');
-  // Between the step's beginning and the order it may wait for what passes, as metrics after a boot: two minutes.
+  // Before it reboots the node, the step may wait up to two minutes for a transient condition, such as missing metrics after a boot.
   await pollUntil('pve1 down for its reboot', 180_000, () => Promise.resolve(down() || undefined), 20);
-  const inReboot = await cutPower(stage, 'while it reboots', 'pve/pve1/reboot');
+  const inReboot = await cutPower(fixture, 'while it reboots', 'pve/pve1/reboot');
 
-  const last = await resumeUntilFinished(stage, (paused) => repair(stage, paused));
+  const last = await resumeUntilFinished(fixture, (paused) => repair(fixture, paused));
   const ending: RunEndSummary = { ...last, pauses: [...pauses, ...last.pauses] };
-  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
     createVerdict(
       'each power cut came in the step it was meant for',
       [inDrain, inUpgrade, inReboot].filter(({ ok }) => !ok).map(({ when }) => when),
     ),
-    ...(await verifyFinalState(stage, evidence, ending, { unplugged: 'pve1' })),
+    ...(await verifyFinalState(fixture, evidence, ending, { unplugged: 'pve1' })),
   ];
 }
 
-/** Pulls the plug, lets the others notice, and plugs the node in again. */
-async function cutPower(stage: ClusterFixture, when: string, step: string): Promise<PowerCut> {
-  const { cluster, carrier } = stage;
+/** Cuts the power, waits until the peers notice, and restores the power. */
+async function cutPower(fixture: ClusterFixture, when: string, step: string): Promise<PowerCut> {
+  const { cluster, carrier } = fixture;
   await cutNodePower(carrier);
   const entries = await readLatestJournalEntries(carrier);
   const flight = describeRunningSteps(entries);
-  logWithElapsedTime(stage, `plug of pve1 pulled ${when}; the journal says in flight: ${flight}`);
+  logWithElapsedTime(fixture, `plug of pve1 pulled ${when}; the journal says in flight: ${flight}`);
   await pollUntil('the others to miss pve1', 60_000, () =>
     Promise.resolve(['pve2', 'pve3'].every((name) => cluster.record.quorumOn(name)?.members.length === 2) || undefined),
   );
   restoreNodePower(carrier);
   await cluster.whole(carrier, 120_000);
-  logWithElapsedTime(stage, 'pve1 plugged in again, and a member');
+  logWithElapsedTime(fixture, 'pve1 plugged in again, and a member');
   return { when: `${when}: ${flight}`, ok: flight.includes(step), entries: entries.length };
 }
 
-/** Waits for an event that was not there yet; a pause on the way is repaired as an operator would. */
+/** Waits for a new matching event. If the run pauses first, it is repaired and restarted as an operator would do. */
 async function resumeUntilEvent(
-  stage: ClusterFixture,
+  fixture: ClusterFixture,
   cut: PowerCut,
   pauses: ReportedPause[],
   match: (event: RunEvent) => boolean,
@@ -87,7 +90,7 @@ async function resumeUntilEvent(
   let passed = cut.entries;
   for (let repairs = 0; ; repairs += 1) {
     const { event, seq } = await waitForJournalEvent(
-      stage.carrier,
+      fixture.carrier,
       'the run goes on',
       turnTimeoutMs,
       (noted) => match(noted) || noted.type === 'run.paused' || noted.type === 'run.finished',
@@ -97,20 +100,23 @@ async function resumeUntilEvent(
     if (repairs === 4) throw new Error(`the run pauses again and again: ${event.what}`);
     passed = seq + 1;
     pauses.push(event);
-    // The pause is on the disk a moment before the service has ended.
+    // The pause is written to the journal shortly before the service exits.
     await pollUntil('the service to end', 60_000, async () =>
-      (await stage.cluster.ssh.try(stage.carrier.address, 'test "$(systemctl show --property=MainPID --value proxroll)" = 0')).exitCode ===
-      0
+      (await fixture.cluster.ssh.try(fixture.carrier.address, 'test "$(systemctl show --property=MainPID --value proxroll)" = 0'))
+        .exitCode === 0
         ? true
         : undefined,
     );
-    await runAsOperator(stage.cluster, 'proxroll status');
-    await repair(stage, event);
-    await runAsOperator(stage.cluster, 'systemctl start proxroll.service');
+    await runAsOperator(fixture.cluster, 'proxroll status');
+    await repair(fixture, event);
+    await runAsOperator(fixture.cluster, 'systemctl start proxroll.service');
   }
 }
 
-/** Some packages are configured and the others are not: read off the disk, for it is over in two seconds. */
+/**
+ * Waits until dpkg has configured some packages but not all. It reads the log directly from the disk, because dpkg finishes
+ * within two seconds.
+ */
 async function waitForDpkgProgress({ carrier }: ClusterFixture): Promise<void> {
   const log = join(carrier.host.root, 'var/log/proxroll-lab/packages.log');
   await pollUntil(
@@ -121,7 +127,7 @@ async function waitForDpkgProgress({ carrier }: ClusterFixture): Promise<void> {
   );
 }
 
-/** A guest that lost its node, or an upgrade that was cut: the pause says what to type. Anything else needs no more than a resume. */
+/** Runs the suggested command after a lost guest or an interrupted upgrade. Any other pause only needs a resume. */
 async function repair({ cluster }: ClusterFixture, paused: ReportedPause): Promise<void> {
   if (paused.code === 'guest.lost' || paused.code.startsWith('upgrade.')) await runSuggestedRepair(cluster, paused);
 }

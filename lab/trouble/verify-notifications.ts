@@ -1,11 +1,15 @@
-/** What people were told while a run was under way, and that no secret of theirs was left anywhere. */
+/** This file verifies the notifications that were sent during a run, and that their secrets did not leak. */
 import { createVerdict } from '../verification/verdict.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { ProcessWatcher } from '../verification/process-list.ts';
 import type { NotificationReceivers } from './notification-receivers.ts';
 import type { Verdict } from '../verification/verdict.ts';
 
-/** @param wanted what each receiver must have got, in this order; what comes from two peers at once in any */
+/**
+ * Verifies the titles that each receiver got.
+ *
+ * @param wanted The expected groups of titles, in order. Titles within a group may arrive in any order.
+ */
 export function verifyNotificationsReceived(
   { arrived, config }: NotificationReceivers,
   wanted: readonly (readonly RegExp[])[],
@@ -24,14 +28,14 @@ export function verifyNotificationsReceived(
   });
 }
 
-/** Searches the disk and the journal of every host, and what was seen of its processes. */
+/** Searches every host's disk, system journal and observed command lines for the secrets. */
 export async function verifyNoSecretLeaked(
   cluster: LabCluster,
   secrets: readonly string[],
   processes: ProcessWatcher,
 ): Promise<readonly Verdict[]> {
   const words = secrets.map((secret) => `-e '${secret}'`).join(' ');
-  // Where they belong, and nowhere else.
+  // These three files are the only places where the secrets belong.
   const places = 'grep -v -e ^/etc/proxroll/ntfy -e ^/etc/proxroll/environment -e ^/etc/credstore/gotify';
   const found = await Promise.all(
     cluster.nodes.map(async ({ name, address }) => {
@@ -44,22 +48,22 @@ export async function verifyNoSecretLeaked(
     }),
   );
   const shown = [...processes.seen].filter((words) => secrets.some((secret) => words.includes(secret)));
-  const told = await findLeakingCommands(cluster, secrets);
+  const leakingCommands = await findLeakingCommands(cluster, secrets);
   return [
     createVerdict('no secret is left on the disk or in the journal of any host', found.flat()),
     createVerdict(`no secret stood in the process list, read ${processes.looks} times with ${processes.seen.size} different lines`, [
       ...shown,
       ...(processes.seen.size < 100 ? ['too few to say so'] : []),
     ]),
-    createVerdict('no secret is in what the commands print', told),
+    createVerdict('no secret is in what the commands print', leakingCommands),
   ];
 }
 
-/** What an operator would look at or give away. */
+/** Runs the commands whose output an operator might share, and returns those that print a secret or nothing at all. */
 async function findLeakingCommands(cluster: LabCluster, secrets: readonly string[]): Promise<readonly string[]> {
-  const [carrier] = cluster.nodes;
-  if (carrier === undefined) return ['there is no host'];
-  const run = (await cluster.ssh.run(carrier.address, 'ls /var/lib/proxroll/runs')).trim().split('\n').at(-1) ?? '';
+  const [ownNode] = cluster.nodes;
+  if (ownNode === undefined) return ['there is no host'];
+  const run = (await cluster.ssh.run(ownNode.address, 'ls /var/lib/proxroll/runs')).trim().split('\n').at(-1) ?? '';
   const commands = [
     'proxroll status --json',
     'proxroll report',
@@ -73,11 +77,11 @@ async function findLeakingCommands(cluster: LabCluster, secrets: readonly string
     `proxroll bundle ${run} -o /root/bundle.tar.gz && tar -xzOf /root/bundle.tar.gz && rm /root/bundle.tar.gz`,
     'systemctl status --no-pager proxroll.service',
   ];
-  const leaky: string[] = [];
+  const problems: string[] = [];
   for (const command of commands) {
-    const { stdout, stderr } = await cluster.ssh.try(carrier.address, command, 120_000);
-    if (`${stdout}${stderr}`.trim() === '') leaky.push(`${command} printed nothing`);
-    if (secrets.some((secret) => `${stdout}${stderr}`.includes(secret))) leaky.push(command);
+    const { stdout, stderr } = await cluster.ssh.try(ownNode.address, command, 120_000);
+    if (`${stdout}${stderr}`.trim() === '') problems.push(`${command} printed nothing`);
+    if (secrets.some((secret) => `${stdout}${stderr}`.includes(secret))) problems.push(command);
   }
-  return leaky;
+  return problems;
 }

@@ -1,4 +1,7 @@
-/** What is read off the hosts and the simulated cluster after a run: plain data, judged in `verdict.ts` and printed in `report.ts`. */
+/**
+ * This file reads plain data from the hosts and the simulated cluster after a run. `verdict.ts` checks that data and
+ * `report.ts` prints it.
+ */
 import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
 import type { World } from '../../sim/world/world.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
@@ -18,7 +21,7 @@ export interface QuorumLine {
   readonly atMs: number;
   readonly host: string;
   readonly text: string;
-  /** Missing for lines about the watch itself. */
+  /** This is not set for lines about the quorum monitor itself. */
   readonly quorate?: boolean;
 }
 
@@ -27,12 +30,12 @@ export interface Interval {
   readonly toMs: number;
 }
 
-/** From the moment another host's corosync missed it until its own saw all nodes again; a lone one from power to power. */
+/** The period from when a peer's corosync lost a node until the node saw all members again. A single node is absent until it has booted. */
 export interface NodeAbsence extends Interval {
   readonly host: string;
 }
 
-/** Versions of the lab's packages on one host, with dpkg's state when that is not "installed". */
+/** The versions of the lab's packages on one host. dpkg's state is appended if it is not "installed". */
 export type PackageVersions = ReadonlyMap<string, string>;
 
 export async function readPackageVersions(cluster: LabCluster, host: string): Promise<PackageVersions> {
@@ -65,20 +68,20 @@ export async function readQuorumLog(cluster: LabCluster): Promise<readonly Quoru
   });
 }
 
-/** Every time a host was away since `fromMs`. */
+/** Returns every period since `fromMs` in which a node was absent. */
 export function listNodeAbsences(cluster: LabCluster, fromMs: number): readonly NodeAbsence[] {
   const { entries } = cluster.record;
-  return entries.flatMap((down, at) => {
+  return entries.flatMap((down, position) => {
     if (down.type !== 'went-down' || down.atMs < fromMs) return [];
     const { index } = cluster.node(down.host);
-    const back = entries.slice(at).find((later) => {
+    const back = entries.slice(position).find((later) => {
       if (later.host !== down.host) return false;
       if (cluster.nodes.length === 1) return later.type === 'booted';
       return later.type === 'quorum' && later.quorate && later.members.length === cluster.nodes.length;
     });
-    // It leaves a moment before it is dark: all since the others last saw it.
+    // A node leaves corosync shortly before it is off, so its absence starts when a peer first missed it.
     const views = entries
-      .slice(0, at)
+      .slice(0, position)
       .filter((entry): entry is TimestampedLabEvent & { type: 'quorum' } => entry.type === 'quorum' && entry.host !== down.host);
     const lastSeen = views.map(({ members }) => members.includes(index)).lastIndexOf(true);
     const missedMs = views[lastSeen + 1]?.atMs ?? down.atMs;
@@ -86,15 +89,15 @@ export function listNodeAbsences(cluster: LabCluster, fromMs: number): readonly 
   });
 }
 
-/** Live and restart migrations that ended well. */
+/** Returns the live and restart migrations that succeeded. */
 export function listCompletedMigrations(
   world: World,
 ): readonly (Interval & { readonly vmid: number; readonly from: string; readonly to: string })[] {
   const { entries } = world.log;
-  return entries.flatMap(({ event, atMs }, at) => {
+  return entries.flatMap(({ event, atMs }, position) => {
     if (event.type !== 'migration.started') return [];
     const end = entries
-      .slice(at)
+      .slice(position)
       .find((later) => 'vmid' in later.event && later.event.vmid === event.vmid && migrationEndEvents.has(later.event.type));
     if (end === undefined || end.event.type === 'migration.failed') return [];
     return [{ vmid: event.vmid, from: event.from, to: event.to, fromMs: atMs, toMs: end.atMs }];
@@ -103,7 +106,7 @@ export function listCompletedMigrations(
 
 const migrationEndEvents: ReadonlySet<string> = new Set(['guest.runs', 'guest.moved', 'migration.failed']);
 
-/** How much of time these intervals cover together, in milliseconds. */
+/** Returns the total time that the intervals cover, counting overlaps only once. */
 export function sumCoveredMs(intervals: readonly Interval[]): number {
   let total = 0;
   let until = 0;
@@ -114,7 +117,7 @@ export function sumCoveredMs(intervals: readonly Interval[]): number {
   return total;
 }
 
-/** A log that every host keeps for itself: lines that begin with milliseconds since the epoch. */
+/** Reads a log file from every node and merges the lines by time. Each line starts with the milliseconds since the epoch. */
 export async function readLogOfAllNodes(
   cluster: LabCluster,
   path: string,

@@ -1,4 +1,4 @@
-/** Reads the evidence of a run off hosts and simulated cluster, for `verdict.ts` to judge. */
+/** This file collects the evidence of a run from the hosts and the simulated cluster, for `verdict.ts` to check. */
 import { listNodeAbsences, readPackageChanges, readQuorumLog, readPackageVersions } from './evidence.ts';
 import { getKernelRelease } from '../packages/proxmox-packages.ts';
 import { buildDefaultGuests } from '../cluster/simulated-cluster.ts';
@@ -7,7 +7,11 @@ import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { PackageVersions } from './evidence.ts';
 import type { RunEvidence } from './verdict.ts';
 
-/** @param beganMs what was before does not count */
+/**
+ * Collects the evidence.
+ *
+ * @param beganMs Events before this time are ignored.
+ */
 export async function gatherEvidence(cluster: LabCluster, world: World, beganMs: number): Promise<RunEvidence> {
   const hosts = cluster.nodes.map(({ name }) => name);
   const each = async <T>(read: (address: string) => Promise<T>) =>
@@ -38,7 +42,6 @@ export async function gatherEvidence(cluster: LabCluster, world: World, beganMs:
   };
 }
 
-/** Versions of the lab's packages, by host. */
 export async function readPackageVersionsByNode(cluster: LabCluster): Promise<ReadonlyMap<string, PackageVersions>> {
   return new Map(await Promise.all(cluster.nodes.map(async ({ name }) => [name, await readPackageVersions(cluster, name)] as const)));
 }

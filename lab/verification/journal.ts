@@ -1,4 +1,7 @@
-/** proxroll's own journal, read off the disk of its node: the lab strikes at a step, not at a guess about when it comes. */
+/**
+ * This file reads proxroll's journal from the node's disk, so that the lab can inject a fault at an exact step instead of
+ * guessing a time.
+ */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pollUntil } from '../hosts/ssh.ts';
@@ -7,11 +10,14 @@ import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
 
 export interface RunJournalLines {
   readonly run: string;
-  /** Whole lines only. */
+  /** The complete lines of the journal. A partly written last line is left out. */
   readonly lines: readonly string[];
 }
 
-/** The journal of every run on that node, oldest first: by their first entries, for names of one minute come in any order. */
+/**
+ * Returns the journals of all runs on the node, oldest first. They are sorted by their first entry, because run ids from the
+ * same minute have no order.
+ */
 export async function readRunJournals({ host }: LabNode): Promise<readonly RunJournalLines[]> {
   const runs = join(host.root, 'var/lib/proxroll/runs');
   const names = await readdir(runs).catch(fallBackIfMissing([]));
@@ -25,7 +31,7 @@ export async function readRunJournals({ host }: LabNode): Promise<readonly RunJo
   return journals.sort((a, b) => beganMs(a) - beganMs(b));
 }
 
-/** Entries of the newest run; none before there is one. */
+/** Returns the entries of the newest run, or an empty list if there is no run yet. */
 export async function readLatestJournalEntries(node: LabNode): Promise<readonly JournalEntry[]> {
   const newest = (await readRunJournals(node)).at(-1);
   return parseJournalLines(newest?.lines ?? []);
@@ -35,7 +41,11 @@ export function parseJournalLines(lines: readonly string[]): readonly JournalEnt
   return lines.map((line) => JSON.parse(line) as JournalEntry);
 }
 
-/** Waits for an event of the newest run. @param after how many entries are to be passed over */
+/**
+ * Waits for a matching event in the newest run.
+ *
+ * @param after The number of entries to skip.
+ */
 export function waitForJournalEvent(
   node: LabNode,
   what: string,
@@ -51,12 +61,12 @@ export function waitForJournalEvent(
   );
 }
 
-/** The event that says that a step has begun. */
+/** Returns a predicate that matches the start of this step. */
 export function matchStepStarted(step: string): (event: RunEvent) => boolean {
   return (event) => event.type === 'step.started' && event.step === step;
 }
 
-/** Steps that have begun and not ended, in words. */
+/** Describes the steps that have started but not finished. */
 export function describeRunningSteps(entries: readonly JournalEntry[]): string {
   const open = new Set<string>();
   for (const { event } of entries) {

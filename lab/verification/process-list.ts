@@ -1,18 +1,18 @@
-/** The process list of all hosts at once: the lab's own process namespace is above theirs, so `/proc` shows every one of them. */
+/** This file watches the processes of all hosts at once. The lab's process namespace contains theirs, so its `/proc` shows all of them. */
 import { readdir, readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface ProcessWatcher {
-  /** How often it was read. */
+  /** The number of times that the process list has been read. */
   readonly looks: number;
-  /** Every argument list that was seen, as `ps` would show it. */
+  /** Every command line that was seen, as `ps` would show it. */
   readonly seen: ReadonlySet<string>;
   stop(): Promise<void>;
 }
 
 const pollIntervalMs = 50;
 
-/** Reads it again and again until it is stopped. */
+/** Polls the process list until `stop` is called. */
 export function watchProcesses(): ProcessWatcher {
   const seen = new Set<string>();
   const over = new AbortController();
@@ -21,7 +21,7 @@ export function watchProcesses(): ProcessWatcher {
     while (!over.signal.aborted) {
       for (const pid of await readdir('/proc')) {
         if (!/^\d+$/.test(pid)) continue;
-        // It may be gone by now.
+        // The process may have exited in the meantime.
         const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
         if (words !== '') seen.add(words.replaceAll('\0', ' ').trim());
       }

@@ -1,5 +1,6 @@
 /**
- * What the lab saw, on record in an `outcomes.json` beside each proof. A proof that sees something else does not hold.
+ * Some proofs record their observations in an `outcomes.json` file in their folder. Such a proof fails if it later observes
+ * something else.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
@@ -7,15 +8,23 @@ import type { Suite } from '../suite.ts';
 import { createVerdict, type Verdict } from './verdict.ts';
 
 export interface RecordedOutcomes<Row> {
-  /** @throws when the file is missing or damaged */
+  /**
+   * Reads the recorded rows.
+   *
+   * @throws If the file is missing or invalid.
+   */
   read(): Promise<Readonly<Record<Suite, readonly Row[]>>>;
-  /** Puts what was seen on one suite in the place of what was on record of it. */
+  /** Replaces the recorded rows of one Debian release. */
   record(suite: Suite, rows: readonly Row[]): Promise<void>;
-  /** @returns an obligation a row: the document tells what was seen now */
+  /** Returns one verdict for each row, which passes if the row equals the recorded one. */
   compare(suite: Suite, rows: readonly Row[]): Promise<readonly Verdict[]>;
 }
 
-/** @param nameOf what a row is of: one row each on a suite */
+/**
+ * Opens an `outcomes.json` file.
+ *
+ * @param nameOf Returns the key of a row, which must be unique within a Debian release.
+ */
 export function openRecordedOutcomes<Row>(file: URL, row: z.ZodType<Row>, nameOf: (row: Row) => string): RecordedOutcomes<Row> {
   const schema = z.strictObject({ bookworm: z.array(row), trixie: z.array(row) });
   const same = (one: Row | undefined, other: Row) => JSON.stringify(one) === JSON.stringify(other);

@@ -1,9 +1,9 @@
-/** The lab's proof as people read it. */
+/** This file formats the evidence and verdicts of a proof for the terminal. */
 import { sumCoveredMs } from './evidence.ts';
 import type { Interval, PackageVersions } from './evidence.ts';
 import type { RunEvidence, Verdict } from './verdict.ts';
 
-/** Columns as wide as their widest cell. */
+/** Formats a table in which each column is as wide as its widest cell. */
 export function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [head, ...rows];
   const widths = head.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));
@@ -31,7 +31,11 @@ export function formatBootTable({ hosts, boots, kernels }: RunEvidence): string 
   );
 }
 
-/** @param startedMs when the service was started */
+/**
+ * Formats when each node was drained, patched and absent.
+ *
+ * @param startedMs The time at which the service was started.
+ */
 export function formatNodeTimeline(
   { hosts, changes, away }: RunEvidence,
   guestMoves: readonly (Interval & { vmid: number; from: string; to: string })[],
@@ -92,7 +96,7 @@ function formatInterval(interval: Interval | undefined, startedMs: number): stri
   return `${formatOffset(interval.fromMs, startedMs)} to ${formatOffset(interval.toMs, startedMs)} (${formatSeconds(interval.toMs - interval.fromMs)})`;
 }
 
-/** `T+01:05.2` */
+/** Formats a time relative to the start, such as `T+01:05.2`. */
 function formatOffset(atMs: number, startedMs: number): string {
   const passed = Math.abs(atMs - startedMs) / 1000;
   const minutes = Math.floor(passed / 60);

@@ -1,4 +1,4 @@
-/** What a whole run must have done, judged on the evidence alone. */
+/** This file checks whether a whole run did what it must, using only the collected evidence. */
 import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
 import type { NodeAbsence, PackageChange, QuorumLine, PackageVersions } from './evidence.ts';
 import type { Suite } from '../suite.ts';
@@ -6,7 +6,7 @@ import type { Suite } from '../suite.ts';
 export interface Verdict {
   readonly obligation: string;
   readonly held: boolean;
-  /** What was seen, when it did not hold. */
+  /** What was observed instead, if the requirement was not met. */
   readonly seen: string;
 }
 
@@ -15,14 +15,14 @@ export interface RunEvidence {
   readonly hosts: readonly string[];
   readonly after: ReadonlyMap<string, PackageVersions>;
   readonly audit: ReadonlyMap<string, string>;
-  /** Boot ids of each host, the first one first. */
+  /** The boot ids of each host, oldest first. */
   readonly boots: ReadonlyMap<string, readonly string[]>;
   readonly kernels: ReadonlyMap<string, string>;
   readonly changes: readonly PackageChange[];
   readonly away: readonly NodeAbsence[];
   readonly quorum: readonly QuorumLine[];
   readonly guests: readonly GuestEvidence[];
-  /** When all of it was up, before anything began. */
+  /** The time at which the cluster was fully up, before the proof changed anything. */
   readonly beganMs: number;
   readonly lastKernel: string;
 }
@@ -34,7 +34,7 @@ export interface GuestEvidence {
   readonly node: string;
   readonly running: boolean;
   readonly interruptions: number;
-  /** Moves by a restart, or is stopped with its node by policy: then it may be interrupted. */
+  /** Whether the guest may be interrupted, because it moves by restarting or its policy shuts it down with its node. */
   readonly mayStop: boolean;
   readonly inHa: boolean;
 }
@@ -71,7 +71,7 @@ export function verifyRunEvidence(evidence: RunEvidence): readonly Verdict[] {
   ];
 }
 
-/** What is true of the guests after every run, with trouble or without. */
+/** Verifies that all guests run and that those without HA are back on their nodes. This must hold with or without injected faults. */
 export function verifyGuestsRunOnOriginalNodes({ guests }: RunEvidence): readonly Verdict[] {
   return [
     createVerdict(
@@ -85,9 +85,9 @@ export function verifyGuestsRunOnOriginalNodes({ guests }: RunEvidence): readonl
   ];
 }
 
-/** @param wrong what speaks against it */
-export function createVerdict(obligation: string, wrong: readonly string[]): Verdict {
-  return { obligation, held: wrong.length === 0, seen: wrong.join('; ') };
+/** Creates a verdict that passes if `violations` is empty. */
+export function createVerdict(obligation: string, violations: readonly string[]): Verdict {
+  return { obligation, held: violations.length === 0, seen: violations.join('; ') };
 }
 
 export function findWrongVersions({ suite, after }: RunEvidence): string[] {
@@ -114,7 +114,7 @@ export function findUpgradesDuringAbsence({ changes, away }: RunEvidence): strin
   );
 }
 
-/** Each node's time of trouble, from its first package to its return, must be over before the next one's begins. */
+/** A node's turn lasts from its first package change until it is back, and must end before the next node's turn starts. */
 export function findOverlappingTurns({ hosts, changes, away }: RunEvidence): string[] {
   const spans = hosts
     .map((host) => {
@@ -126,8 +126,8 @@ export function findOverlappingTurns({ hosts, changes, away }: RunEvidence): str
     })
     .filter(({ fromMs }) => Number.isFinite(fromMs))
     .sort((a, b) => a.fromMs - b.fromMs);
-  return spans.flatMap((span, at) => {
-    const next = spans[at + 1];
+  return spans.flatMap((span, position) => {
+    const next = spans[position + 1];
     return next !== undefined && next.fromMs < span.toMs ? [`${next.host} began before ${span.host} was done`] : [];
   });
 }
@@ -141,7 +141,7 @@ function findInterruptedGuests({ guests }: RunEvidence, tooOften: (guest: GuestE
   return guests.filter(tooOften).map(({ title, interruptions }) => `${title}: ${interruptions}`);
 }
 
-/** A host that boots is without quorum until it has met the others; at any other time nobody may be. */
+/** A booting node has no quorum until it has rejoined its peers. Any other loss of quorum is a violation. */
 export function findQuorumLosses({ quorum, away, beganMs }: RunEvidence): string[] {
   return quorum
     .filter(({ atMs, quorate }) => quorate === false && atMs >= beganMs)

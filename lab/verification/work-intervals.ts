@@ -1,21 +1,21 @@
-/** How much of a run was work that nobody can do faster from outside: apt, guests, reboots, the HA manager's own pace. */
+/** This file measures the time that proxroll cannot shorten, because it is spent in apt, guest commands or the HA manager. */
 import type { World } from '../../sim/world/world.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { readLogOfAllNodes } from './evidence.ts';
 import type { Interval } from './evidence.ts';
 
-/** From `apt-get update`'s begin to its end, and the same for each time apt called dpkg. */
+/** Returns the periods in which `apt-get update` ran or apt called dpkg. */
 export async function readAptIntervals(cluster: LabCluster): Promise<readonly Interval[]> {
   const lines = await readLogOfAllNodes(cluster, '/var/log/proxroll-lab/apt.log');
-  return lines.flatMap(({ atMs, host, text }, at) => {
+  return lines.flatMap(({ atMs, host, text }, position) => {
     const [what, edge] = text.split(' ');
     if (edge !== 'begins') return [];
-    const end = lines.slice(at).find((later) => later.host === host && later.text === `${what ?? ''} done`);
+    const end = lines.slice(position).find((later) => later.host === host && later.text === `${what ?? ''} done`);
     return end === undefined ? [] : [{ fromMs: atMs, toMs: end.atMs }];
   });
 }
 
-/** From the request to the HA manager until it says that a node is in maintenance, or no longer. */
+/** Returns the periods from each maintenance request until the HA manager confirmed it. */
 export function listHaMaintenanceWaits(cluster: LabCluster, world: World): readonly Interval[] {
   return cluster.calls.flatMap(({ argv, atMs }) => {
     if (argv[0] !== 'ha-manager' || argv[2] !== 'node-maintenance') return [];
@@ -30,7 +30,7 @@ export function listHaMaintenanceWaits(cluster: LabCluster, world: World): reado
   });
 }
 
-/** Moves, stops and starts of guests, as long as their commands took. */
+/** Returns the periods in which a command migrated, stopped or started a guest. */
 export function listGuestCommandIntervals(cluster: LabCluster): readonly Interval[] {
   return cluster.calls.flatMap(({ argv: [program, what], atMs, endMs }) =>
     (program === 'qm' || program === 'pct') && ['migrate', 'shutdown', 'start'].includes(what ?? '') && endMs !== undefined
@@ -39,7 +39,7 @@ export function listGuestCommandIntervals(cluster: LabCluster): readonly Interva
   );
 }
 
-/** How often a program of Proxmox was called since `fromMs`. */
+/** Counts the calls of a Proxmox program since `fromMs`. */
 export function countProgramCalls(cluster: LabCluster, program: string, fromMs: number): number {
   return cluster.calls.filter(({ argv, atMs }) => argv[0] === program && atMs >= fromMs).length;
 }
