@@ -183,8 +183,8 @@ function findNormalizedLine(text: string, says: RegExp): string | undefined {
   const line = text.split('\n').find((each) => says.test(each));
   return line
     ?.trim()
-    .replace(/^(blocker|warning|info): pve1: /, '')
-    .replace(/^pve1: /, '')
+    .replace(/^(blocker|warning|info): /, '')
+    .replace(/^pve1:? +/, '')
     .replace(/^run paused at \S+ /, '')
     .replace(/^run paused /, '')
     .replace(/^\[[a-z.-]+\]: /, '')

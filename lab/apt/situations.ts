@@ -202,7 +202,7 @@ async function verifyPackageRemoval(fixture: AptFixture): Promise<readonly Verdi
   const result = await runServiceOnAptNode(fixture);
   const found = await verifyAptOutcome(fixture, 'a set that removes a package', result, {
     phase: 'blocked',
-    says: /would remove 1 package (that nobody has allowed to go|without your permission).*lab-tool/,
+    says: /would remove 1 package without your permission.*lab-tool/,
     versions: { 'lab-tool': '1.0+round1' },
   });
   await writeAptFixtureConfig(fixture, ['allow_removals: [lab-tool]']);
@@ -302,12 +302,12 @@ async function verifyLockedApt(fixture: AptFixture): Promise<readonly Verdict[]>
   return [
     ...(await verifyAptOutcome(fixture, 'somebody else installs packages and refreshes lists', result, {
       phase: 'finished',
-      says: /(somebody else|another program) is changing packages/,
+      says: /another program is changing packages/,
       versions: { 'pve-container': version, 'lab-slow': '1.0+round1' },
     })),
     createVerdict(
       'locked: the refresh waited for lists that were locked',
-      /refresh: trying again \(apt on pve1 is locked by/.test(result.log) ? [] : [result.log.slice(-1500)],
+      /refreshing package lists, trying again \(apt on pve1 is locked by/.test(result.log) ? [] : [result.log.slice(-1500)],
     ),
   ];
 }

@@ -19,12 +19,14 @@ const small = { memoryBytes: 256 * MiB, cores: 1 };
 const vm = (on: string, more: Partial<GuestSpec> = {}): GuestSpec => ({ ...small, on, ...more });
 const ct = (on: string, more: Partial<GuestSpec> = {}): GuestSpec => ({ ...small, kind: 'lxc', on, ...more });
 const local = { storage: 'local', diskBytes: GiB / 4 };
+/** proxroll reports all guests with local disks in one finding. */
+const localDisksBlocker = /have local disks and cannot move: their disks are on local$/;
 const byVmid = (is: GuestPolicy) => ({ by: 'vmid', is });
 const byTag = (tag: string, is: GuestPolicy) => ({ by: `tag ${tag}`, is });
 
 export const labGuestKinds: readonly LabGuestKind[] = [
   { vmid: 101, title: 'VM, disks on shared storage', guest: vm('pve1') },
-  { vmid: 102, title: 'VM, local disk', guest: vm('pve2', local), refused: /scsi0 is on local/, policy: byVmid('migrate-with-disks') },
+  { vmid: 102, title: 'VM, local disk', guest: vm('pve2', local), refused: localDisksBlocker, policy: byVmid('migrate-with-disks') },
   {
     vmid: 103,
     title: 'VM, image on local storage',
@@ -48,7 +50,7 @@ export const labGuestKinds: readonly LabGuestKind[] = [
     vmid: 106,
     title: 'VM, local disk with a snapshot',
     guest: vm('pve3', { ...local, snapshots: ['before'], tags: ['may-die'] }),
-    refused: /scsi0 is on local/,
+    refused: localDisksBlocker,
     policy: byTag('may-die', 'leave'),
   },
   { vmid: 107, title: 'VM, locked by a backup, then unlocked', guest: vm('pve1', { lock: 'backup' }), refused: /is locked \(backup\)/ },
@@ -81,7 +83,7 @@ export const labGuestKinds: readonly LabGuestKind[] = [
     vmid: 203,
     title: 'Container, local volume',
     guest: ct('pve3', { ...local, tags: ['copied'] }),
-    refused: /rootfs is on local/,
+    refused: localDisksBlocker,
     policy: byTag('copied', 'migrate-with-disks'),
   },
   { vmid: 301, title: 'HA: VM', guest: vm('pve1', { ha: { state: 'started' } }) },

@@ -128,10 +128,12 @@ async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<numbe
   const blockers = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
   return new Map(
     labGuestKinds.flatMap(({ vmid }) => {
-      const finding = blockers.find(({ subject, what }) =>
-        new RegExp(`^(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(subject) ? what : subject),
+      const finding = blockers.find((each) =>
+        new RegExp(`(^|cannot move: .*)(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(each.subject) ? each.what : each.subject),
       );
-      const text = finding === undefined ? '' : `${finding.what}${finding.seen === '' ? '' : `: ${finding.seen}`}`;
+      // A finding about several guests ends with their names, which are left out.
+      const what = finding?.what.replace(/(cannot move): .*$/, '$1') ?? '';
+      const text = finding === undefined ? '' : `${what}${finding.seen === '' ? '' : `: ${finding.seen}`}`;
       // The guest's name is removed because the row already starts with it.
       return text === ''
         ? []

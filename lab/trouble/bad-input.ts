@@ -130,7 +130,7 @@ async function verifyHold(fixture: ClusterFixture): Promise<readonly Verdict[]> 
     ]),
     createVerdict('unhold: the node is planned again', [
       ...findWrongExitCode(unheld, 0),
-      ...findMissingOutput(after, /^ {2}pve3 .*drain/m),
+      ...findMissingOutput(after, /^ {2}pve3 +\d+ packages[^]*moves \d+ guests/m),
     ]),
   ];
 }

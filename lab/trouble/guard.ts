@@ -71,7 +71,7 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
     [/^started: 1 node \(lab\)$/],
     [/^pve1 is about to reboot \(lab\)$/],
     [/^pve1 is not back \(lab\)$/],
-    [/^1 node patched \(lab\)$/],
+    [/^1 node patched, pve2 and pve3 skipped \(lab\)$/],
   ]);
   await processes.stop();
   return [
