@@ -53,7 +53,7 @@ function findUnreportedOutage(
         text.startsWith(`${title} `) ||
         // Reporting the node as unreachable covers all its guests.
         text.startsWith(`${node ?? ''}: it does not answer`) ||
-        (text.includes(': whether ') && new RegExp(`${title}(?!\\d)`).test(text)),
+        (text.includes(': cannot check the status of ') && new RegExp(`${title}(?!\\d)`).test(text)),
     );
     if (!isReported) return `${title} is not running`;
   }
