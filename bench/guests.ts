@@ -2,7 +2,7 @@
  * Compares patching guests in parallel with patching them one at a time, and times a run with nothing to patch. All times are simulated.
  */
 import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/world/spec.ts';
-import { getAllowedConcurrency } from '../src/engine/machines/machine-turns.ts';
+import { getMachinePatchConcurrency } from '../src/engine/machines/machine-turns.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
 import { buildMaxBudget, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
 import { getJournalTimeSpan } from './unavoidable-work.ts';
@@ -56,7 +56,7 @@ async function measureOneGuest(kind: 'qemu' | 'lxc'): Promise<readonly Measureme
  */
 function countSequentialRounds(count: number, maxConcurrency = 4): number {
   let [over, rounds] = [0, 0];
-  for (; over < count; rounds++) over += getAllowedConcurrency({ over, failed: 0 }, maxConcurrency);
+  for (; over < count; rounds++) over += getMachinePatchConcurrency({ over, failed: 0 }, maxConcurrency);
   return rounds;
 }
 

@@ -1,7 +1,7 @@
 /** Compares the memory migrated during a run on random clusters with the theoretical minimum, and with migrating without a plan. */
 import { findMemoryShortage, computeMinMovedBytes, simulateGreedyMoves } from '../src/stages/pve/placement/solver/bounds.ts';
 import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
-import { solveWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
+import { solvePlacementWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
 import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
 import { buildMaxBudget, computeMedian, type Benchmark, type Measurement } from './measurement.ts';
 import { generatePlacementProblem, generateSmallPlacementProblem } from './random-cluster.ts';
@@ -28,7 +28,7 @@ function measureExhaustiveSearch(clusters: number): readonly Measurement[] {
     const problem = generateSmallPlacementProblem(new SeededRandom(seed).stream('small clusters'));
     if (findMemoryShortage(problem) !== undefined) continue;
     candidates += 1;
-    if (solveWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
+    if (solvePlacementWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
   }
   return [
     {

@@ -4,12 +4,12 @@ import { createFileStore } from '../src/adapters/files/file-store.ts';
 import { createHttpClient } from '../src/adapters/network/http-client.ts';
 import { startWebServer } from '../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../src/adapters/process/system-clock.ts';
-import { createPageHandler } from '../src/web/routes.ts';
+import { createWebUiRequestHandler } from '../src/web/routes.ts';
 
 const [, , folder = '', api = ''] = process.argv;
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${folder}/${name}`, 'utf8')));
-const handler = createPageHandler({
+const handler = createWebUiRequestHandler({
   store: createFileStore(`${folder}/state`),
   http: createHttpClient(),
   clock,

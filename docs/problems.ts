@@ -2,7 +2,7 @@
 import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
 import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
 import { getExplanationsByCode } from '../src/cli/commands/explain.ts';
-import type { Explanation } from '../src/model/run/finding.ts';
+import type { ProblemCodeExplanation } from '../src/model/run/finding.ts';
 import type { PauseCode } from '../src/model/run/pause.ts';
 import { markup, type SafeHtml } from '../src/report/html/markup.ts';
 import { reportStylesheet } from '../src/report/html/stylesheet.ts';
@@ -24,7 +24,7 @@ const commonCodes: readonly (CheckName | PauseCode)[] = [
 ];
 
 export function renderProblemsMarkdown(): string {
-  const codes: Readonly<Record<string, Explanation>> = { ...pveCheckExplanations, ...pauseExplanations };
+  const codes: Readonly<Record<string, ProblemCodeExplanation>> = { ...pveCheckExplanations, ...pauseExplanations };
   const sections = (names: readonly string[]) =>
     names.flatMap((name) => (codes[name] === undefined ? [] : [renderSection(name, codes[name])]));
   const others = (table: object) =>
@@ -71,7 +71,7 @@ ${Object.entries(Exit)
 
 /** Renders the page that notifications and alerts link to, with an anchor for each code. Proxmox VE's web server serves it. */
 export async function renderProblemsHtml(): Promise<string> {
-  const entry = ([code, { means, fix, more = '' }]: readonly [string, Explanation]) =>
+  const entry = ([code, { means, fix, more = '' }]: readonly [string, ProblemCodeExplanation]) =>
     markup`<section id="${code}">
 <h2><code>${code}</code>${/^\d$/.test(code) ? ' (exit code)' : ''}</h2>
 <p>${renderInlineCode(means)}</p>
@@ -100,7 +100,7 @@ function renderInlineCode(text: string): SafeHtml {
   return { source: markup`${text}`.source.replaceAll(/`([^`]*)`/g, '<code>$1</code>') };
 }
 
-function renderSection(name: string, { means, fix, more }: Explanation): string {
+function renderSection(name: string, { means, fix, more }: ProblemCodeExplanation): string {
   return (
     [`### \`${name}\``, means, ...(fix === '' ? [] : [`**Fix:** ${fix}`]), ...(more === undefined ? [] : [more]), '']
       .join('\n\n')

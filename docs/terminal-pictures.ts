@@ -1,7 +1,7 @@
 /** Renders terminal output as SVG pictures that are readable on both light and dark pages. */
 import { runDemo } from '../sim/rehearsal/demo.ts';
 import { homeLabWorld } from '../sim/world/presets.ts';
-import { LiveView } from '../src/cli/live-view.ts';
+import { LiveRunView } from '../src/cli/live-view.ts';
 import { keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 
@@ -40,7 +40,7 @@ const plainStyle: TextStyle = { bold: false, dim: false };
 export async function renderDemoSvg(): Promise<string> {
   process.env['TZ'] = 'UTC';
   let frame = '';
-  const view = new LiveView({
+  const view = new LiveRunView({
     write: (text) => void (frame = text),
     isTerminal: true,
     colour: true,

@@ -4,7 +4,7 @@ import { createClusterShell } from './adapters/shell/cluster-shell.ts';
 import { createFileStore } from './adapters/files/file-store.ts';
 import { createGuestShell } from './adapters/shell/guest-shell.ts';
 import { createLocalShell } from './adapters/shell/local-shell.ts';
-import { readTrustedCertFingerprint, getMachineHostKeyFiles, getPrivateKeyPath } from './adapters/ssh/machine-keys.ts';
+import { readTrustedCertFingerprint, getMachineHostKeyFiles, getSshPrivateKeyPath } from './adapters/ssh/machine-keys.ts';
 import { serveMetrics, writeMetricsTextfile } from './adapters/network/metrics-export.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
 import { createNetworkClient } from './adapters/network/tcp-dns-client.ts';
@@ -13,8 +13,8 @@ import { createMachineSshShell, createSshShell } from './adapters/ssh/ssh-shell.
 import { createSystemRandom } from './adapters/process/system-clock.ts';
 import { createSystemdStatusReporter } from './adapters/systemd/status.ts';
 import { startWatchdogPings } from './adapters/systemd/watchdog.ts';
-import type { CliActions, GlobalOptions, ConnectionScope } from './cli/interfaces.ts';
-import { formatSecretProblem, type LoadedReceivers } from './cli/actions/loaded-receivers.ts';
+import type { CliActions, GlobalCliOptions, CliConnectionScope } from './cli/interfaces.ts';
+import { formatSecretProblem, type NotificationReceiverSet } from './cli/actions/loaded-receivers.ts';
 import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } from './cli/errors.ts';
 import { combineRunListeners, createNotificationListener } from './cli/actions/run-listeners.ts';
 import { createCliActions, type CliActionDependencies } from './cli/actions/cli-actions.ts';
@@ -24,11 +24,11 @@ import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
 import { createBugLogger, createCommandLogger } from './logging/debug-log.ts';
-import { isConnectedToJournal } from './logging/journald.ts';
+import { isConnectedToJournald } from './logging/journald.ts';
 import { createLogger, type Logger } from './logging/logger.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import type { Clock } from './ports/clock.ts';
-import { buildNodeDownCurlConfig } from './notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig } from './notifications/delivery.ts';
 import type { Runtime } from './engine/runtime.ts';
 import { allStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
@@ -42,16 +42,16 @@ interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
 
 /** @throws CommandRefusedError if this machine is not a supported Proxmox VE node. */
 export async function connect(
-  globals: GlobalOptions,
+  globals: GlobalCliOptions,
   config: Config,
-  scope: ConnectionScope,
-  loaded: LoadedReceivers,
+  scope: CliConnectionScope,
+  loaded: NotificationReceiverSet,
   { version, clock, caller, stateFolder, keyFolder }: ConnectOptions,
 ): Promise<CliActions> {
   const log = createLogger({
     clock,
     level: globals.debug ? 'debug' : 'info',
-    journal: isConnectedToJournal(process.env['JOURNAL_STREAM'], process.stderr.fd),
+    journal: isConnectedToJournald(process.env['JOURNAL_STREAM'], process.stderr.fd),
     write: (line) => void process.stderr.write(line),
     redact: loaded.redact,
   });
@@ -63,7 +63,7 @@ export async function connect(
     local,
     ssh,
     machineSsh: createMachineSshShell(
-      { clock, random, keyFiles: [getPrivateKeyPath(keyFolder), ...keyFiles], hostKeyFiles: getMachineHostKeyFiles(keyFolder) },
+      { clock, random, keyFiles: [getSshPrivateKeyPath(keyFolder), ...keyFiles], hostKeyFiles: getMachineHostKeyFiles(keyFolder) },
       loaded.logins,
     ),
     guests: createGuestShell((node, command) => (node.own ? local : ssh).run(node, command), random, clock),
@@ -95,7 +95,7 @@ export async function connect(
     onBug: createBugLogger(log),
     ...(loaded.receivers.length === 0
       ? {}
-      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(loaded.receivers, state, peer, waitedMs) }),
+      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(loaded.receivers, state, peer, waitedMs) }),
   };
   return createCliActions(runtime, {
     globals,
@@ -113,7 +113,7 @@ export async function connect(
 }
 
 /** Creates the listeners for metrics and notifications. Each is imported only if it is in use. */
-async function createRunListener(runtime: Runtime, loaded: LoadedReceivers, log: Logger): Promise<RunListener> {
+async function createRunListener(runtime: Runtime, loaded: NotificationReceiverSet, log: Logger): Promise<RunListener> {
   const { clock, store } = runtime.ports;
   const listeners: RunListener[] = [];
   const { textfile_folder } = runtime.config.metrics;

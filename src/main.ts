@@ -11,7 +11,7 @@ import { promptUser, createTerminalOutput } from './adapters/process/terminal.ts
 import type { CliEnvironment } from './cli/interfaces.ts';
 import { Exit } from './cli/exit-codes.ts';
 import { runCli } from './cli/program.ts';
-import { buildLoadedReceivers, type LoadedReceivers } from './cli/actions/loaded-receivers.ts';
+import { createNotificationReceiverSet, type NotificationReceiverSet } from './cli/actions/loaded-receivers.ts';
 import { createNotRootError } from './cli/errors.ts';
 import { loadConfigFile } from './config/load.ts';
 import type { Config } from './config/schema.ts';
@@ -114,7 +114,7 @@ async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<st
 }
 
 /** Reads the receivers' secrets. The mail library is loaded only when the first mail is sent. */
-async function loadReceivers(config: Config): Promise<LoadedReceivers> {
+async function loadReceivers(config: Config): Promise<NotificationReceiverSet> {
   const { createMailClient } = await import('./adapters/network/mail-client.ts');
   const secrets = await readSecrets(config, {
     env: (name) => process.env[name],
@@ -122,7 +122,11 @@ async function loadReceivers(config: Config): Promise<LoadedReceivers> {
     read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
     run: runSecretCommand,
   });
-  const loaded = buildLoadedReceivers(secrets, { http: createHttpClient(), mail: createMailClient() }, hostname().split('.')[0] ?? '');
+  const loaded = createNotificationReceiverSet(
+    secrets,
+    { http: createHttpClient(), mail: createMailClient() },
+    hostname().split('.')[0] ?? '',
+  );
   redactSecrets = loaded.redact;
   return loaded;
 }

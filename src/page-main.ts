@@ -10,8 +10,8 @@ import { requestOverUnixSocket } from './adapters/network/line-socket.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
 import { startWebServer } from './adapters/network/web-server.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
-import { createPageHandler } from './web/routes.ts';
-import { parsePageActionResult } from './web/page-actions.ts';
+import { createWebUiRequestHandler } from './web/routes.ts';
+import { parseWebUiActionResult } from './web/page-actions.ts';
 
 /** systemd passes the listening socket as this file descriptor (see sd_listen_fds(3)). */
 const listenFd = 3;
@@ -34,13 +34,13 @@ const actionSocketPath = '/run/proxroll-page-act.sock';
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${certificateFolder}/${name}`, 'utf8')));
 if (key === undefined || cert === undefined) throw new Error('there is no certificate');
-const requestHandler = createPageHandler({
+const requestHandler = createWebUiRequestHandler({
   store: createFileStore(stateFolder),
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),
   sendAction: (request) =>
-    requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parsePageActionResult, (error: Error) => ({
+    requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parseWebUiActionResult, (error: Error) => ({
       refused: 'the proxroll service that performs page actions cannot be reached',
       seen: error.message,
       next: 'run this on the node: proxroll page on',

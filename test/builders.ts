@@ -9,7 +9,7 @@ import type {
   HaFacts,
   HaNodeFacts,
   HaServiceFacts,
-  Membership,
+  ClusterMembership,
   QdeviceFacts,
   QuorumFacts,
   ClusterState,
@@ -171,7 +171,7 @@ export function quorum(
 }
 
 /** Builds the membership of a cluster named `prod` with this quorum. */
-export function cluster(facts: QuorumFacts): Membership {
+export function cluster(facts: QuorumFacts): ClusterMembership {
   return { kind: 'cluster', name: 'prod', quorum: knownValue(facts) };
 }
 

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpath
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getLoaderVariablePath } from '../src/stages/pve/clients/boot/boot-once.ts';
+import { getBootLoaderEfiVariablePath } from '../src/stages/pve/clients/boot/boot-once.ts';
 
 const text = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 const names = (folder: string): string[] => readdirSync(new URL(`../${folder}`, import.meta.url)).sort();
@@ -119,7 +119,7 @@ test('the sandbox names no path under /etc/pve, which is mounted anew while a ru
 test('the sandbox lets the own node be told which kernel to boot once', () => {
   const writable = directives('proxroll.service').flatMap((line) => /^ReadWritePaths=(.*)$/.exec(line)?.[1]?.split(' ') ?? []);
   // The `-` prefix lets the service start on a node that lacks these paths.
-  for (const path of [dirname(getLoaderVariablePath('LoaderEntryOneShot')), '/boot']) assert.ok(writable.includes(`-${path}`), path);
+  for (const path of [dirname(getBootLoaderEfiVariablePath('LoaderEntryOneShot')), '/boot']) assert.ok(writable.includes(`-${path}`), path);
   // An existing EFI variable is immutable until this capability clears the flag (see the kernel's efivarfs documentation).
   for (const line of directives('proxroll.service')) if (line.startsWith('CapabilityBoundingSet=')) assert.doesNotMatch(line, /IMMUTABLE/);
 });

@@ -6,7 +6,7 @@ import { valueOrDefault } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { StepId } from '../../src/model/plan/step.ts';
 import {
-  needsTargetNode,
+  evacuationNeedsTargetNode,
   isLiveMigration,
   chooseEvacuationMethod,
   type EvacuationMethod,
@@ -117,7 +117,9 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
     throw new InvalidFaultError(`${title} is not moved, because this plan does not evacuate its node ${guest.node}`);
   const method = chooseEvacuationMethod(guest, snapshot, config);
   const [isAsked, what] =
-    does === 'refuses-migration' ? [needsTargetNode(method), 'move'] : [method !== 'block' && !isLiveMigration(method, guest), 'shut down'];
+    does === 'refuses-migration'
+      ? [evacuationNeedsTargetNode(method), 'move']
+      : [method !== 'block' && !isLiveMigration(method, guest), 'shut down'];
   if (!isAsked) throw new InvalidFaultError(`${title} ${describeEvacuation(method)} in this plan and is never asked to ${what}`);
   return { step: 'start', action: { guest: vmid, does } };
 }
@@ -125,7 +127,7 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
 function describeEvacuation(method: EvacuationMethod): string {
   if (method === 'block') return 'blocks the reboot of its node';
   if (method === 'leave') return 'goes down with its node';
-  return needsTargetNode(method) ? 'is live-migrated' : 'is shut down';
+  return evacuationNeedsTargetNode(method) ? 'is live-migrated' : 'is shut down';
 }
 
 function parseAptLocked(targets: FaultTargets, [node = '', step = 'upgrade']: readonly string[]): ReturnType<FaultParser> {

@@ -8,7 +8,7 @@ import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { RehearsalEnd, RehearsalProgress, RehearsalReport, RehearsalResult } from '../../src/model/run/rehearsal.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
-import { needsTargetNode } from '../../src/model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode } from '../../src/model/guests/evacuation-method.ts';
 import { getNextWindowOpeningMs } from '../../src/engine/safety/time-left.ts';
 import { parseFailOption } from './fail-option.ts';
 import { buildClusterCopy } from './cluster-copy/cluster.ts';
@@ -144,7 +144,10 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
  */
 function createProgressTracker({ tracks }: Plan): (event: RunEvent) => RehearsalProgress {
   const workByNode = new Map(
-    tracks.map(({ node, guests }) => [node, 1 + 2 * guests.filter(({ way }) => needsTargetNode(way) && way !== 'ha-manager').length]),
+    tracks.map(({ node, guests }) => [
+      node,
+      1 + 2 * guests.filter(({ way }) => evacuationNeedsTargetNode(way) && way !== 'ha-manager').length,
+    ]),
   );
   const work = [...workByNode.values()].reduce((sum, item) => sum + item, 0);
   const done = new Set<string>();

@@ -2,7 +2,13 @@
 import { configSchema } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
-import type { TranscriptLine, SafetyMargin, RehearsalResult, RehearsalEnd, NodeTurnTiming } from '../../src/model/run/rehearsal.ts';
+import type {
+  RehearsalTranscriptLine,
+  ClusterSpareCapacity,
+  RehearsalResult,
+  RehearsalEnd,
+  NodeTurnTiming,
+} from '../../src/model/run/rehearsal.ts';
 import { isEmptyPlan } from '../../src/model/plan/plan.ts';
 import { isRedundantLogEvent, formatRunEvent } from '../../src/logging/run-log.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
@@ -56,8 +62,8 @@ export function rethrowMachineBug(_machine: string, error: unknown): never {
 
 /** Runs a scenario and returns its outcome and transcript. */
 export async function simulateRun(scenario: Scenario, options: SimulatedRunOptions): Promise<SimulatedRunResult> {
-  const acts: TranscriptLine[] = [];
-  const margins: SafetyMargin[] = [];
+  const acts: RehearsalTranscriptLine[] = [];
+  const margins: ClusterSpareCapacity[] = [];
   let findings: readonly Finding[] = [];
   let blocking: readonly Finding[] = [];
   let state: RunState | undefined;
@@ -202,7 +208,7 @@ async function checkNextTurn(node: string, runtime: Runtime): Promise<RehearsalE
 }
 
 /** Returns the votes and free memory that remain when a node starts its reboot. */
-function measureRebootMargin(event: RunEvent, state: RunState, world: World): SafetyMargin | undefined {
+function measureRebootMargin(event: RunEvent, state: RunState, world: World): ClusterSpareCapacity | undefined {
   if (event.type !== 'step.started') return undefined;
   const step = state.steps.get(event.step)?.step;
   if (step?.kind !== 'reboot') return undefined;

@@ -1,5 +1,5 @@
 /** Defines the exit codes, and the explanations that `proxroll explain` and the manual give for them. */
-import type { Explanation } from '../model/run/finding.ts';
+import type { ProblemCodeExplanation } from '../model/run/finding.ts';
 
 export const Exit = {
   ok: 0,
@@ -13,7 +13,7 @@ export const Exit = {
 
 export type ExitCode = (typeof Exit)[keyof typeof Exit];
 
-export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, Explanation>> = {
+export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCodeExplanation>> = {
   ok: {
     means: 'Done, or there was nothing to do.',
     fix: '',

@@ -12,24 +12,24 @@ import type { HoldFacts } from '../model/cluster/node.ts';
 import type { PackageChangeWithChangelog } from '../model/plan/package-changes.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
-import type { LoginResult, ResourceSource } from '../web/auth/login.ts';
+import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { MachineKeys } from '../ports/machine-keys.ts';
+import type { MachineTrustStore } from '../ports/machine-keys.ts';
 import type { UpcomingRun } from '../notifications/upcoming-run-message.ts';
 import type { RunView } from './live-view.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
 import type { PlanApproval } from '../engine/planning/approval.ts';
 import type { RunOutcome as Conducted } from '../engine/lifecycle/execute-run.ts';
 import type { ControlRequest } from '../engine/lifecycle/control-requests.ts';
-import type { LastStartAttempt } from '../engine/lifecycle/last-start.ts';
+import type { LastRunStartAttempt } from '../engine/lifecycle/last-start.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { UnifiDeviceList } from '../stages/unifi/list-devices.ts';
-import type { LoadedReceivers } from './actions/loaded-receivers.ts';
+import type { NotificationReceiverSet } from './actions/loaded-receivers.ts';
 import type { ReportWriteResult } from './actions/report-files.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
-export interface GlobalOptions extends Omit<RunRequest, 'nodes' | 'plan'> {
+export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan'> {
   readonly debug: boolean;
   /** Names the user on whose behalf this process acts, if that is not the user who started it. */
   readonly caller?: string;
@@ -54,21 +54,21 @@ export interface CliEnvironment {
    */
   onInterrupt(listener: () => void): () => void;
   /** Reads the configuration file. Invalid content is returned as a list of problems, not thrown. */
-  readConfig(globals: GlobalOptions): Promise<LoadedConfig>;
+  readConfig(globals: GlobalCliOptions): Promise<LoadedConfig>;
   /** Reads the secrets of the configured receivers. This also works on a machine that is not a Proxmox VE node. */
-  loadReceivers(config: Config): Promise<LoadedReceivers>;
+  loadReceivers(config: Config): Promise<NotificationReceiverSet>;
   /**
    * Opens the store of SSH keys and trusted certificates.
    *
    * @throws CommandRefusedError if the user is not root.
    */
-  machineKeys(): Promise<MachineKeys>;
+  machineKeys(): Promise<MachineTrustStore>;
   /**
    * Connects to the local node.
    *
    * @throws CommandRefusedError if the user is not root, or if Proxmox VE is missing or too old.
    */
-  connect(globals: GlobalOptions, config: Config, scope: ConnectionScope): Promise<CliActions>;
+  connect(globals: GlobalCliOptions, config: Config, scope: CliConnectionScope): Promise<CliActions>;
   /** Reads a text file, and rejects with a Node.js system error if that fails. */
   readText(file: string): Promise<string>;
   /** Creates or overwrites a text file, and rejects with a Node.js system error if that fails. */
@@ -78,25 +78,25 @@ export interface CliEnvironment {
   /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
   /** Hooks for the two web UI processes: the web server, and the root helper that performs the requested actions. */
-  readonly page: PageProcessHooks;
+  readonly page: WebUiProcessHooks;
   /** Performs a whole run on the simulated cluster, and shows it on `watcher` slowly enough to be followed. */
   demo(options: DemoOptions, watcher: RunView): Promise<RunCommandOutcome>;
 }
 
-export interface PageProcessHooks {
+export interface WebUiProcessHooks {
   /** Serves the web page until no browser has used it for a while. */
   serve(): Promise<void>;
   /** Reads the first line of stdin. */
   readLine(): Promise<string>;
   /** Asks Proxmox VE who owns the ticket, and what that account may do. */
-  login(ticket: string, clientAddress: string, listResources: ResourceSource): Promise<LoginResult>;
+  login(ticket: string, clientAddress: string, listResources: ClusterResourceLoader): Promise<LoginResult>;
 }
 
 /**
  * Says what a command needs. `cluster` needs working Proxmox VE tools. `records` only needs the files that runs have saved on
  * this node, so such a command still works when a failed upgrade has broken those tools.
  */
-export type ConnectionScope = 'cluster' | 'records';
+export type CliConnectionScope = 'cluster' | 'records';
 
 export interface DemoOptions {
   readonly seed: number;
@@ -134,7 +134,7 @@ export interface CliActions {
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
   /** Returns the last start attempt that is still waiting or was refused, unless a run has started or resumed since. */
-  readLastStart(): Promise<LastStartAttempt | undefined>;
+  readLastStart(): Promise<LastRunStartAttempt | undefined>;
   /**
    * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
    * nodes are passed on to the service.
@@ -178,7 +178,7 @@ export interface CliActions {
     onEntry: (entry: JournalEntry, state: RunState) => void,
     signal: AbortSignal,
     onDoing?: (doing: ProgressByStep) => void,
-  ): Promise<FollowResult>;
+  ): Promise<FollowRunResult>;
   /**
    * Asks the service to end the unfinished run and revert its temporary changes, and returns once the request is accepted. An
    * active run ends at its next safe point. Repeating the request has no further effect.
@@ -239,19 +239,19 @@ export interface CliActions {
    */
   listen(address: string, onReady: (address: string) => void): Promise<void>;
   /** Reports whether the web page is turned on at this node. */
-  page(): Promise<PageStatus>;
+  page(): Promise<WebUiStatus>;
   /**
    * Turns the web page on. Calling this again is harmless.
    *
    * @throws CommandRefusedError if the page does not answer afterwards.
    */
-  turnPageOn(): Promise<PageStatus>;
+  turnPageOn(): Promise<WebUiStatus>;
   turnPageOff(): Promise<void>;
   /** Sets the text that `systemctl status` shows. Outside a service this does nothing. */
   setServiceStatus(text: string): void;
 }
 
-export interface PageStatus {
+export interface WebUiStatus {
   /** The state is `broken` if the page is turned on but nothing listens on its port. */
   readonly state: 'on' | 'off' | 'broken';
   /** The URL that users open. */
@@ -293,7 +293,7 @@ export type StoredRun =
   /** For a damaged journal, `before` is the run's state up to the first damaged line. */
   | { readonly kind: 'damaged'; readonly run: string; readonly detail: string; readonly before?: RunState };
 
-export type FollowResult =
+export type FollowRunResult =
   /** The service has ended. If the state is still `running`, the service died without recording why. */
   | { readonly kind: 'ended'; readonly state: RunState }
   /** The service exited before it started a run. `log` holds its last lines, and `exit` its exit code. */

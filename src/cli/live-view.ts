@@ -3,7 +3,7 @@ import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatTimeWithSeconds } from '../report/terminal/time-format.ts';
-import { renderLiveFrame } from '../report/status/live-frame.ts';
+import { renderLiveViewFrame } from '../report/status/live-frame.ts';
 import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
 import { formatExpectedEnd, computeRunProgress, formatRunProgress } from '../report/status/progress.ts';
 import { createColourizer, type Terminal } from '../report/terminal/terminal.ts';
@@ -11,7 +11,7 @@ import { formatRunLogLines } from '../logging/run-log.ts';
 
 /** Creates the live view for a terminal, and the plain log view for a pipe or a file. */
 export function createRunView(terminal: Terminal, debug: boolean): RunView {
-  return terminal.isTerminal ? new LiveView(terminal, debug) : createPlainLogView(terminal, debug);
+  return terminal.isTerminal ? new LiveRunView(terminal, debug) : createPlainLogView(terminal, debug);
 }
 
 /** Prints timestamped log lines, and the overall progress after each machine. */
@@ -39,7 +39,7 @@ export function createPlainLogView(terminal: Terminal, debug: boolean): RunView 
 const maxBufferedLines = 50;
 
 /** Redraws the run's status in place on a terminal, at most once per event or tick, and only if the content has changed. */
-export class LiveView implements RunView {
+export class LiveRunView implements RunView {
   #state: RunState | undefined;
   #earlier: readonly RunState[] = [];
   #doing: ProgressByStep = {};
@@ -85,7 +85,7 @@ export class LiveView implements RunView {
     if (this.#state === undefined) return;
     const columns = this.terminal.columns();
     const size = { columns, rows: this.terminal.rows(), colour: this.terminal.colour };
-    const lines = renderLiveFrame({ ...this.#state, doing: this.#doing }, this.#lines, this.#nowMs, size, this.#earlier);
+    const lines = renderLiveViewFrame({ ...this.#state, doing: this.#doing }, this.#lines, this.#nowMs, size, this.#earlier);
     if (!resized && lines.join('\n') === this.#shown.join('\n')) return;
     this.terminal.write(`${this.#upToTop(columns)}${lines.map((line) => `${line}\n`).join('')}`);
     this.#shown = lines;

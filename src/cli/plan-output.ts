@@ -13,7 +13,7 @@ import { Exit } from './exit-codes.ts';
 import { CommandRefusedError } from './errors.ts';
 
 /** Refreshing package lists can take a while, and without this notice the command would seem to hang. */
-export function formatRefreshNotice(machines: number): string {
+export function formatPackageListRefreshNotice(machines: number): string {
   return `Refreshing the package lists of ${pluralize(machines, 'machine')} …`;
 }
 

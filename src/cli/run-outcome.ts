@@ -1,6 +1,6 @@
 /** Turns the outcome of a run into output for the user and an exit code for the shell. */
 import { formatHoldStatus } from '../model/cluster/hold.ts';
-import { isIncomplete } from '../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
 import { formatFindings } from '../report/plan/findings.ts';
 import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
@@ -34,7 +34,7 @@ export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
 }
 
 export function getFinishedRunExitCode(state: Pick<RunState, 'nodesDone' | 'unhealthy'>): ExitCode {
-  return isIncomplete(state) ? Exit.incomplete : Exit.ok;
+  return hasRunFailuresOrHealthProblems(state) ? Exit.incomplete : Exit.ok;
 }
 
 /** Prints the outcome to stdout and returns the exit code. */

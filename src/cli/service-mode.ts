@@ -4,7 +4,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { isUpToDate, type Plan } from '../model/plan/plan.ts';
-import { formatTimerWait } from '../report/status/last-start.ts';
+import { formatTimerWaitingForBlockers } from '../report/status/last-start.ts';
 import { formatSystemdStatusLine, formatRunStatus } from '../report/status/status.ts';
 import { addJournaldPriority, formatRunLogLines, type RunLogLevel, formatFindingLogLines } from '../logging/run-log.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
@@ -22,7 +22,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
     trigger: session.environment.startedByTimer ? { kind: 'timer' } : { kind: 'operator', ...omitUndefined({ plan }) },
     dryRun: false,
     onWait: (findings, remainingMs) => {
-      const text = formatTimerWait(findings, remainingMs);
+      const text = formatTimerWaitingForBlockers(findings, remainingMs);
       write('warning', text);
       actions.setServiceStatus(text);
     },

@@ -5,7 +5,7 @@ import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
 import type { TextOutputOptions } from '../report/plan/findings.ts';
 import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
-import type { CliActions, CliEnvironment, GlobalOptions } from './interfaces.ts';
+import type { CliActions, CliEnvironment, GlobalCliOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import type { RunScopeOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
@@ -14,7 +14,7 @@ import { InvalidConfigError } from './errors.ts';
 const maxLineWidth = 110;
 
 export class CliSession {
-  globals: GlobalOptions = { debug: false };
+  globals: GlobalCliOptions = { debug: false };
   exit: ExitCode = Exit.ok;
   /** In the service, error lines are prefixed with a journald priority. */
   inService = false;

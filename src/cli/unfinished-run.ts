@@ -1,7 +1,7 @@
 /** Finds the unfinished run on this node, which keeps a new run from starting. */
 import type { Finding } from '../model/run/finding.ts';
 import { JournalDamagedError } from '../engine/journal/journal.ts';
-import { recentRunCount } from '../engine/journal/stored-runs.ts';
+import { maxRecentRunsToInspect } from '../engine/journal/stored-runs.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
@@ -13,7 +13,7 @@ import { Exit, type ExitCode } from './exit-codes.ts';
  */
 export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
-  for (const run of runs.slice(-recentRunCount).reverse()) {
+  for (const run of runs.slice(-maxRecentRunsToInspect).reverse()) {
     const state = getStateOrThrow(run);
     if (state !== undefined && !isRunOver(state)) return state;
   }

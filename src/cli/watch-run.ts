@@ -4,7 +4,7 @@ import { withAlternateScreen, createRunView, type RunView } from './live-view.ts
 import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import type { CliActions, FollowResult } from './interfaces.ts';
+import type { CliActions, FollowRunResult } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { getFinishedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
@@ -19,7 +19,7 @@ export async function watchRun(session: CliSession, actions: CliActions, termina
   const removeListener = session.environment.onInterrupt(() => interrupted.abort());
   const redrawing = redrawUntilAborted(view, session.environment.clock, finished.signal);
   let loadingEstimates: Promise<void> | undefined;
-  let followed: FollowResult;
+  let followed: FollowRunResult;
   let last: RunState | undefined;
   try {
     followed = await actions.followRun(
@@ -50,7 +50,7 @@ async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSign
 }
 
 /** @param last The last state that was seen while following the run. */
-function printFollowResult(session: CliSession, followed: FollowResult, last: RunState | undefined, json: boolean): ExitCode {
+function printFollowResult(session: CliSession, followed: FollowRunResult, last: RunState | undefined, json: boolean): ExitCode {
   switch (followed.kind) {
     case 'ended':
       return printRunEnd(session, followed.state, json);

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { pluralize } from '../model/text/format.ts';
 import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
-import { listConfigKeys, isMapping, getValueAtPath } from './schema-keys.ts';
+import { listConfigKeys, isYamlMapping, getValueAtPath } from './schema-keys.ts';
 import { listUnifiControllers, findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
 import { configSchema, type Config } from './schema.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
@@ -35,7 +35,7 @@ export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): st
     const isFirst = group !== undefined && group !== shown[at - 1]?.path.at(-2);
     const comment = `  # ${isChanged ? `default: ${formatInlineYaml(defaultValue)}` : 'default'}`;
     // Mappings such as `machines` and `receivers` get one line for each entry.
-    const entries = isMapping(value)
+    const entries = isYamlMapping(value)
       ? Object.entries(value).map(([name, entry]) => `${indent}  ${formatInlineYaml({ [name]: entry }).slice(1, -1)}`)
       : [];
     const setting =

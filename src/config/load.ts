@@ -7,7 +7,7 @@ import { maxListedProblems, describeSchemaIssues } from './parsing/schema-proble
 import { resolveMachineReferences } from './references.ts';
 import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
-import { findAmbiguousNumbers, removeStrayYamlKeys, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
+import { findAmbiguousNumbers, removeAccidentalYamlKeys, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
 
 /** The size limit of the configuration file. A configuration for a thousand guests is about half this size. */
 export const maxConfigLength = 1024 * 1024;
@@ -32,7 +32,7 @@ export async function loadConfigFile(explicitFile: string | undefined, readText:
     if (code === 'ENOENT' && explicitFile === undefined) return { config: configSchema.parse({}) };
     return { problems: [{ file, what: describeReadError(code, (error as Error).message) }] };
   }
-  return loadConfig(text, file);
+  return parseConfigText(text, file);
 }
 
 const tooLargeMessage = 'is larger than 1 MiB: is it the right file?';
@@ -54,7 +54,7 @@ const unicodeSpacePattern = /[\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]/g;
  * @param text The decoded content of the file.
  * @param file The file's name, which is only used in messages.
  */
-export function loadConfig(text: string, file: string): LoadedConfig {
+export function parseConfigText(text: string, file: string): LoadedConfig {
   if (text.length > maxConfigLength) return { problems: [{ file, what: tooLargeMessage }] };
   if (text.trim() === '') return { problems: [{ file, what: 'is empty: remove it to run with the defaults, or write at least one key' }] };
   const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
@@ -88,7 +88,7 @@ function normalizeDocument(document: Document): readonly YamlProblemAtOffset[] {
   unfoldDottedKeys(document);
   const ambiguous = findAmbiguousNumbers(document);
   normalizeScalars(document);
-  return [...ambiguous, ...removeStrayYamlKeys(document)];
+  return [...ambiguous, ...removeAccidentalYamlKeys(document)];
 }
 
 /** Sorts the problems by their position in the file, and cuts off a very long list. */

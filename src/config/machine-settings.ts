@@ -68,7 +68,7 @@ export function getMachineSettings(config: GuestsAndMachinesConfig, machine: Mac
 }
 
 /** Returns the configuration with the global settings overridden by those of one machine. */
-export function applyMachineSettings<C extends Pick<Config, 'upgrade' | 'hold_paths'>>(
+export function overrideConfigWithMachineSettings<C extends Pick<Config, 'upgrade' | 'hold_paths'>>(
   config: C,
   { upgrade, hold_paths }: MachineSettings,
 ): C {

@@ -89,7 +89,7 @@ export function listAllowedConfigKeys(path: readonly string[], config: unknown):
   let variants = listSchemaVariants(getJsonSchema(), config);
   let value = config;
   for (const part of path) {
-    value = isMapping(value) ? value[part] : undefined;
+    value = isYamlMapping(value) ? value[part] : undefined;
     variants = variants.flatMap(({ properties = {}, additionalProperties: values, items }) => {
       const child = Object.hasOwn(properties, part) ? properties[part] : typeof values === 'object' ? values : items;
       return child === undefined ? [] : listSchemaVariants(child, value);
@@ -101,7 +101,7 @@ export function listAllowedConfigKeys(path: readonly string[], config: unknown):
 /** Returns the union members that match the value's `kind`, or all members if it has none. */
 function listSchemaVariants(schema: JsonSchema, value: unknown): readonly JsonSchema[] {
   const all = (schema.anyOf ?? schema.oneOf)?.flatMap((variant) => listSchemaVariants(variant, value)) ?? [schema];
-  const kind = isMapping(value) ? value['kind'] : undefined;
+  const kind = isYamlMapping(value) ? value['kind'] : undefined;
   const matching = all.filter(({ properties }) =>
     [properties?.['kind']?.const, ...(properties?.['kind']?.enum ?? [])].some((variant) => variant === kind),
   );
@@ -123,14 +123,14 @@ export function getConfigKeyUnit(path: readonly string[]): QuantityUnit | undefi
   return suffixUnit ?? (path[0] === 'deadlines' ? 'minutes' : undefined);
 }
 
-export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isYamlMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function getValueAtPath(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce(
     (current, part) =>
-      isMapping(current) || Array.isArray(current) ? (current as Readonly<Record<PropertyKey, unknown>>)[part] : undefined,
+      isYamlMapping(current) || Array.isArray(current) ? (current as Readonly<Record<PropertyKey, unknown>>)[part] : undefined,
     value,
   );
 }

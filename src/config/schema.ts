@@ -13,7 +13,7 @@ import { receiverSchema, defaultReceivers, httpUrlSchema } from './sections/rece
 import { listNodeAndGuestReferences, explainInvalidMachineName, resolveMachineReferences } from './references.ts';
 import {
   absolutePathSchema,
-  userChosenNameSchema,
+  configEntryNameSchema,
   machineNameSchema,
   addSchemaIssue,
   userNameSchema,
@@ -128,7 +128,7 @@ const keysSchema = z.strictObject({
     .prefault({})
     .describe('Whether guests must have a backup (`vzdump`, also to Proxmox Backup Server) before anything is patched.'),
   certificates: z
-    .record(userChosenNameSchema, certificateSchema)
+    .record(configEntryNameSchema, certificateSchema)
     .prefault({})
     .describe(
       'Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you choose. `names` lists the host names that the certificate covers; `ca` is the machine that runs your CA, such as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) says where to install it. See `docs/certificates.md`.',
@@ -136,7 +136,7 @@ const keysSchema = z.strictObject({
   exporters: exportersSchema,
   prometheus: prometheusSchema,
   receivers: z
-    .record(userChosenNameSchema, receiverSchema)
+    .record(configEntryNameSchema, receiverSchema)
     .default(defaultReceivers)
     .describe(
       'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',

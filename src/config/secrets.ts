@@ -3,7 +3,12 @@
  * but does not keep a run from starting.
  */
 import { omitUndefined } from '../model/omit-undefined.ts';
-import type { PasswordCredentials, HeaderCredentials, ApiKeyCredentials, CredentialsByConfigKey } from '../model/network/credentials.ts';
+import type {
+  PasswordCredentials,
+  AuthorizationHeaderCredentials,
+  ApiKeyCredentials,
+  CredentialsByConfigKey,
+} from '../model/network/credentials.ts';
 import type { NotificationReceiver } from '../model/notifications/receiver.ts';
 import { secretPatterns } from '../model/text/redact.ts';
 import { findEncodingProblem } from '../model/text/encoding.ts';
@@ -153,7 +158,7 @@ async function readAccount(npm: NginxProxyManagerConfig | undefined, reader: Sec
 
 async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader: SecretReader) {
   const settings = getPrometheusConfig({ prometheus });
-  if (settings === undefined) return reader.result<HeaderCredentials>(undefined);
+  if (settings === undefined) return reader.result<AuthorizationHeaderCredentials>(undefined);
   const { server, token, login, ca_file } = settings;
   const trustOption = await reader.trust(['ca_file'], ca_file, server);
   let authorization = token === undefined ? undefined : `Bearer ${await reader.secret(['token'], token)}`;
@@ -162,7 +167,7 @@ async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader
     reader.secrets.push(pair);
     authorization = `Basic ${pair}`;
   }
-  return reader.result<HeaderCredentials>({ ...omitUndefined({ authorization }), ...trustOption });
+  return reader.result<AuthorizationHeaderCredentials>({ ...omitUndefined({ authorization }), ...trustOption });
 }
 
 /** Finds parts of a webhook's settings that look like secrets, although they are written in the configuration itself. */

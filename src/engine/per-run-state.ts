@@ -12,7 +12,7 @@ export function createPerRunState<T>(create: () => T): (context: Pick<RunContext
 }
 
 /** A cached result expires after this time, which is just long enough to write a journal entry and run one query on the local node. */
-export const maxCachedResultAgeMs = 100;
+export const maxStepCacheAgeMs = 100;
 
 /** Caches a result that was read just before a step was journaled, so that the step's first attempt can reuse it. */
 export class SingleUseStepCache<T> {
@@ -27,7 +27,7 @@ export class SingleUseStepCache<T> {
   async takeOrQuery(step: string, context: RunContext, query: () => Promise<T>): Promise<T> {
     const cache = this.#kept.get(context);
     this.#kept.delete(context);
-    const isFresh = cache?.step === step && context.runtime.ports.clock.elapsed() - cache.atMs <= maxCachedResultAgeMs;
+    const isFresh = cache?.step === step && context.runtime.ports.clock.elapsed() - cache.atMs <= maxStepCacheAgeMs;
     return isFresh ? cache.answer : await query();
   }
 }

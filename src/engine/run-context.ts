@@ -10,14 +10,14 @@ import type { Journal } from './journal/journal.ts';
 import type { RunState } from './journal/run-state.ts';
 import { readControlRequest, type ControlRequest } from './lifecycle/control-requests.ts';
 import type { Runtime } from './runtime.ts';
-import type { CompletionWatches } from './steps/waiting.ts';
+import type { RemoteWorkWatches } from './steps/waiting.ts';
 
 /** Each process that executes a run creates one context. */
 export interface RunContext {
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
   /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
-  readonly watches: CompletionWatches;
+  readonly watches: RemoteWorkWatches;
   readonly state: () => RunState;
   /** Appends an event to the journal, and resolves once it is on disk. */
   readonly record: (event: RunEvent) => Promise<void>;

@@ -3,11 +3,11 @@ import type { Config } from '../config/schema.ts';
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Ports } from '../ports/ports.ts';
-import type { RecoveryTarget } from './safety/recovery-gate.ts';
+import type { RecoveryProbeTarget } from './safety/recovery-gate.ts';
 import type { RunState } from './journal/run-state.ts';
 import type { QuorumVotes } from '../model/run/event.ts';
 import type { Finding } from '../model/run/finding.ts';
-import type { FinalGuestState } from '../model/guests/final-guest-state.ts';
+import type { PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import type { TemporaryChange } from '../model/run/temporary-change.ts';
 import type { PauseError, PauseCode } from '../model/run/pause.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
@@ -91,7 +91,7 @@ export interface MachineStage {
   readonly name: string;
   readonly steps: Readonly<Record<string, MachineStepHandler>>;
   /** Returns how to refresh the data that the plan is based on, such as package lists. A machine whose refresh fails is skipped. */
-  refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachineListRefresh[]>;
+  refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachinePackageListRefresh[]>;
   /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */
   plan(runtime: Runtime, cluster: ClusterState): Promise<StagePlan>;
   /** Returns the titles of the machines configured for this stage without contacting them, or `undefined` if they cannot be determined. */
@@ -107,9 +107,9 @@ export interface MachineStage {
   /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
-  undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): UndoPlan | undefined;
+  undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): MachineUndoPlan | undefined;
   /** Returns how the final health check probes a machine whose turn succeeded. */
-  recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryTarget | undefined;
+  recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
 }
@@ -119,11 +119,11 @@ export interface PackageListRefresh {
   readonly refresh: Argv;
 }
 
-export interface MachineListRefresh extends PackageListRefresh {
+export interface MachinePackageListRefresh extends PackageListRefresh {
   readonly step: MachineStep;
 }
 
-export interface UndoPlan {
+export interface MachineUndoPlan {
   readonly steps: readonly MachineStep[];
   /** The message to report after the undo, including what the user can do next. */
   readonly undone: string;
@@ -152,7 +152,7 @@ export interface NodeStage {
    * @param previous - An earlier state from the same run, whose expensive results are reused.
    */
   discover(runtime: Runtime, previous?: ClusterState): Promise<ClusterState>;
-  check(cluster: ClusterState, config: Config, selection: CheckScope): readonly Finding[];
+  check(cluster: ClusterState, config: Config, selection: PreflightCheckScope): readonly Finding[];
   /** Lists the commands that refresh the package lists on the selected nodes. */
   listRefreshes(cluster: ClusterState, config: Config, only: readonly string[]): readonly PackageListRefresh[];
   /**
@@ -175,7 +175,7 @@ export interface NodeStage {
    */
   execute(context: RunContext, wasPaused: boolean): Promise<void>;
   /** Reads where the guests are at the end of the run. Returns `undefined` if no node was changed. */
-  readFinalGuestState(context: RunContext): Promise<FinalGuestState | undefined>;
+  readFinalGuestState(context: RunContext): Promise<PostRunGuestCheck | undefined>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */
   readVotes(context: RunContext): Promise<QuorumVotes | undefined>;
   /** Returns the steps that revert these temporary changes, in execution order. */
@@ -188,7 +188,7 @@ export interface NodeStage {
   planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[];
 }
 
-export interface CheckScope {
+export interface PreflightCheckScope {
   readonly run?: string;
   /** The run's own temporary changes, which the checks must not report as problems. */
   readonly loans?: readonly TemporaryChange[];

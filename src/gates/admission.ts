@@ -8,8 +8,8 @@
 import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { ClusterHold } from '../model/cluster/hold.ts';
-import { describePauseWaitsFor, type PauseCode } from '../model/run/pause.ts';
-import { describePlanDifferences, differsInPackagesOnly, computePlanDigest, matchesPlan } from '../model/plan/plan-facts.ts';
+import { describeWhatPauseWaitsFor, type PauseCode } from '../model/run/pause.ts';
+import { describePlanDifferences, plansDifferOnlyInPackages, computePlanDigest, referenceMatchesPlan } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 
@@ -32,7 +32,7 @@ export interface UnfinishedRun {
   readonly plan?: Plan;
 }
 
-export interface StoredApproval {
+export interface StoredPlanApproval {
   readonly digest: string;
   /** Missing if the approved plan is no longer kept. */
   readonly plan?: Plan;
@@ -54,7 +54,7 @@ export interface AdmissionRequest {
   /** The results of the pre-run checks. A closed maintenance window, or a run in progress on another node, is reported as a finding too. */
   readonly findings?: readonly Finding[] | undefined;
   readonly plan?: Plan | undefined;
-  readonly approval?: StoredApproval | undefined;
+  readonly approval?: StoredPlanApproval | undefined;
   /**
    * The saved plan whose digest the operator passed. Earlier releases computed digests differently, so their plans can only be matched
    * by content.
@@ -87,7 +87,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   const { trigger, config, hold, run, findings, plan, approval, requestedPlan } = request;
   if (trigger.kind === 'timer') {
     if (hold !== undefined) return { kind: 'held', hold };
-    if (run !== undefined && needsOperator(run)) return { kind: 'needs-operator' };
+    if (run !== undefined && pausedRunNeedsOperator(run)) return { kind: 'needs-operator' };
   }
   // A run that was admitted earlier checks the maintenance window and the blockers itself, before each machine.
   if (run?.plan !== undefined) return { kind: 'admit' };
@@ -98,9 +98,9 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   if (obstacle !== undefined) return obstacle;
   if (plan === undefined) return { kind: 'undecided' };
 
-  if (origin.kind === 'operator' && origin.plan !== undefined && !matchesPlan({ digest: origin.plan, plan: requestedPlan }, plan))
+  if (origin.kind === 'operator' && origin.plan !== undefined && !referenceMatchesPlan({ digest: origin.plan, plan: requestedPlan }, plan))
     return { kind: 'plan-changed', requested: origin.plan };
-  if (requiresApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
+  if (triggerRequiresPlanApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
     return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
   return { kind: 'admit' };
 }
@@ -115,19 +115,19 @@ export function getOriginalTrigger(trigger: RunTrigger, run: UnfinishedRun | und
   return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
 }
 
-export function requiresApproval(origin: RunTrigger, config: Pick<Config, 'timer'>): boolean {
+export function triggerRequiresPlanApproval(origin: RunTrigger, config: Pick<Config, 'timer'>): boolean {
   return origin.kind === 'timer' && config.timer !== 'any-plan';
 }
 
 /** Returns true if the timer must not resume this run because it needs a decision from the operator. */
-export function needsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
-  return phase === 'paused' && cancelling === undefined && (paused === undefined || describePauseWaitsFor(paused.code) === 'you');
+export function pausedRunNeedsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
+  return phase === 'paused' && cancelling === undefined && (paused === undefined || describeWhatPauseWaitsFor(paused.code) === 'you');
 }
 
-export function isPlanApproved(plan: Plan, approval: StoredApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
+export function isPlanApproved(plan: Plan, approval: StoredPlanApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
   if (approval === undefined) return false;
-  if (matchesPlan(approval, plan)) return true;
-  return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
+  if (referenceMatchesPlan(approval, plan)) return true;
+  return config.moved_packages === 'go-on' && approval.plan !== undefined && plansDifferOnlyInPackages(approval.plan, plan);
 }
 
 /**
@@ -164,7 +164,7 @@ function getWindowRemainingMs(window: MaintenanceWindowStatus): number {
   return window.kind === 'open' ? window.leftMinutes * minuteMs : 0;
 }
 
-function createApprovalFinding(plan: Plan, approval: StoredApproval | undefined): Finding {
+function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefined): Finding {
   return {
     check: 'approval',
     severity: 'blocker',

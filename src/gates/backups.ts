@@ -2,7 +2,7 @@
 import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { formatDuration } from '../model/text/format.ts';
-import type { BackupAttempt, StoredBackup, VmidChange } from '../model/guests/backup.ts';
+import type { BackupAttempt, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
 import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
@@ -38,7 +38,7 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     : attempts.filter(({ made }) => made);
   const backups = groupByVmid(existing);
   const failures = groupByVmid(attempts.filter(({ made }) => !made));
-  const changes = groupByVmid<VmidChange>(hosts.flatMap(({ vmidChanges }) => vmidChanges ?? []));
+  const changes = groupByVmid<GuestCreationOrRemoval>(hosts.flatMap(({ vmidChanges }) => vmidChanges ?? []));
   const unreadable = isRequired ? findUnreadableStorage(state) : findUnreadableLog(state);
 
   return (guest) => {

@@ -18,11 +18,11 @@ export interface MachineIdentity {
 
 export type StorageTopology = Pick<ClusterState, 'storageServers' | 'serverLocations' | 'guests'>;
 
-export function identifyNode({ name, address }: Pick<NodeFacts, 'name' | 'address'>): MachineIdentity {
+export function nodeToMachineIdentity({ name, address }: Pick<NodeFacts, 'name' | 'address'>): MachineIdentity {
   return { name, node: name, addresses: address === undefined ? [] : [address] };
 }
 
-export function identifyGuest({ name, vmid }: Pick<GuestFacts, 'name' | 'vmid'>): MachineIdentity {
+export function guestToMachineIdentity({ name, vmid }: Pick<GuestFacts, 'name' | 'vmid'>): MachineIdentity {
   return { name, vmid, addresses: [] };
 }
 
@@ -82,11 +82,17 @@ export function listStorageConsumers(machine: MachineIdentity, cluster: StorageT
  *
  * @param others the guests that stop or start together with it
  */
-export function getDependencyDepth(guest: GuestFacts, others: readonly GuestFacts[], cluster: Omit<StorageTopology, 'guests'>): number {
+export function getStorageDependencyDepth(
+  guest: GuestFacts,
+  others: readonly GuestFacts[],
+  cluster: Omit<StorageTopology, 'guests'>,
+): number {
   const required = listRequiredStorages(guest);
   const rest = others.filter(({ vmid }) => vmid !== guest.vmid);
-  const providers = rest.filter((other) => listServedStorages(identifyGuest(other), cluster).some((storage) => required.includes(storage)));
-  return Math.max(0, ...providers.map((provider) => 1 + getDependencyDepth(provider, rest, cluster)));
+  const providers = rest.filter((other) =>
+    listServedStorages(guestToMachineIdentity(other), cluster).some((storage) => required.includes(storage)),
+  );
+  return Math.max(0, ...providers.map((provider) => 1 + getStorageDependencyDepth(provider, rest, cluster)));
 }
 
 /** Whether the quorum device of the cluster runs on this machine. */

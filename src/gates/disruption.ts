@@ -3,7 +3,7 @@ import { formatShortList, pluralize } from '../model/text/format.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
 /** One thing that a machine provides to others, with the state of those who depend on it. */
-export type Dependency =
+export type MachineDependency =
   /** `consumers` are the titles of the running guests with disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
   /** The machine is the quorum device. `requiredVotes` is missing if no quorate node is reachable. */
@@ -27,7 +27,7 @@ export type DisruptionVerdict =
   | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: string };
 
 /** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
-export function assessDisruption(dependencies: readonly QueryResult<Dependency>[]): DisruptionVerdict {
+export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): DisruptionVerdict {
   const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
     if (dependency.known) return findObjections(dependency.value);
     return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'resolve that error', transient: true }];
@@ -40,7 +40,7 @@ export function assessDisruption(dependencies: readonly QueryResult<Dependency>[
   };
 }
 
-function findObjections(dependency: Dependency): readonly DisruptionObjection[] {
+function findObjections(dependency: MachineDependency): readonly DisruptionObjection[] {
   switch (dependency.kind) {
     case 'storage': {
       const { consumers } = dependency;

@@ -1,5 +1,5 @@
 /** The recovery gate checks that everything that worked before the run disrupted it works again afterwards. */
-import type { FinalGuestState } from '../model/guests/final-guest-state.ts';
+import type { PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../model/run/health.ts';
 import type { TemporaryChange } from '../model/run/temporary-change.ts';
 import type { QueryResult } from '../model/query-result.ts';
@@ -11,7 +11,7 @@ export interface ProbeResult {
   readonly failure?: string;
 }
 
-export interface RecoveryFacts {
+export interface RecoveryProbeResults {
   readonly subject: string;
   /**
    * The names of the probes that succeeded before the disruption. Only these must succeed again, so a guest that never had an agent
@@ -22,7 +22,7 @@ export interface RecoveryFacts {
 }
 
 /** Returns `undefined` if the machine has recovered. An expected probe without a result counts as failed. */
-export function assessRecovery({ subject, expected, observed }: RecoveryFacts): HealthProblem | undefined {
+export function assessRecovery({ subject, expected, observed }: RecoveryProbeResults): HealthProblem | undefined {
   if (!observed.known) return { subject, problem: `it could not be checked (${observed.why})` };
   const failures = expected.flatMap((name) => {
     const { failure } = observed.value.find((result) => result.name === name) ?? { failure: 'it was not checked' };
@@ -47,7 +47,10 @@ export function isUnrelatedStorageOutage(storage: string, rows: readonly Storage
  * Lists the nodes and guests that are down or could not be checked, based on the final guest check and on the guests that the run
  * stopped and has not restarted.
  */
-export function listOutages(after: FinalGuestState | undefined, changes: readonly TemporaryChange[]): readonly HealthProblem[] {
+export function listDownNodesAndGuests(
+  after: PostRunGuestCheck | undefined,
+  changes: readonly TemporaryChange[],
+): readonly HealthProblem[] {
   const stoppedByRun = changes.flatMap((change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.title] : []));
   const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
   return [
@@ -58,7 +61,7 @@ export function listOutages(after: FinalGuestState | undefined, changes: readonl
 }
 
 /** Whether a run that has finished must not be reported as a success. */
-export function isIncomplete(run: {
+export function hasRunFailuresOrHealthProblems(run: {
   readonly nodesDone: readonly { readonly failed?: true }[];
   readonly unhealthy?: readonly HealthProblem[];
 }): boolean {

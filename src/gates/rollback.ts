@@ -3,7 +3,7 @@ import type { GuestKind } from '../model/guests/guest.ts';
 import type { PauseCode } from '../model/run/pause.ts';
 
 /** A guest is rolled back automatically only within this time after its snapshot, which limits how much data can be lost. */
-export const rollbackWindowMs = 30 * 60_000;
+export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
 
 export interface RollbackFacts {
   /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
@@ -30,7 +30,7 @@ export function decideRollback(facts: RollbackFacts): RollbackDecision {
   if (facts.isHaManaged) return refuse('ha-managed');
   if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');
   if (!facts.isCausedByUpgrade) return refuse('other-cause');
-  if (snapshotAgeMs > rollbackWindowMs) return refuse('too-old');
+  if (snapshotAgeMs > maxAutoRollbackSnapshotAgeMs) return refuse('too-old');
   // A negative age means that the clock was set back.
   return snapshotAgeMs >= 0 ? { allowed: true } : refuse('age-unknown');
 }
@@ -54,7 +54,7 @@ export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: Guest
   return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
 }
 
-export interface StartFailure {
+export interface GuestStartFailure {
   readonly kind: GuestKind;
   /** True if the error message points to a problem on the node, such as a storage, a bridge or quorum. */
   readonly namesHostProblem: boolean;
@@ -65,6 +65,6 @@ export interface StartFailure {
  * Only a container's start can fail because of its upgrade, since it runs the guest's init system and reads its release file. Starting a VM
  * just launches QEMU.
  */
-export function isStartFailureCausedByUpgrade({ kind, namesHostProblem, areStoragesActive }: StartFailure): boolean {
+export function isStartFailureCausedByUpgrade({ kind, namesHostProblem, areStoragesActive }: GuestStartFailure): boolean {
   return kind === 'lxc' && !namesHostProblem && areStoragesActive;
 }

@@ -1,6 +1,6 @@
 /** Decides whether a soft reboot may replace a normal one. Only set-ups that are known to work are allowed. */
 import type { BlockDevice } from '../model/cluster/boot.ts';
-import type { FastRestartFacts, HostFacts } from '../model/cluster/node.ts';
+import type { FastRebootFacts, HostFacts } from '../model/cluster/node.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
 export interface SoftRebootInput {
@@ -48,7 +48,7 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
  * manager (LRM) releases the watchdog and exits in either case. This is based on LRM.pm of pve-ha-manager 5 and was not tested on a
  * real node.
  */
-function findServiceObstacle(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
+function findServiceObstacle(facts: FastRebootFacts, zfs: HostFacts['zfs']): string | undefined {
   const conditions = [
     [facts.isCounted, true, 'its systemd is too old to report soft reboots (Proxmox VE 9 is required)'],
     [facts.watchdogStays, false, 'its watchdog cannot be switched off'],
@@ -73,7 +73,7 @@ function findStorageObstacle(
   if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be activated again';
   if (devices === undefined) return 'its block devices were not checked';
   if (!devices.known) return devices.why;
-  const device = findDeactivatedDevice(devices.value);
+  const device = findBlockDeviceLostInSoftReboot(devices.value);
   if (device === undefined) return undefined;
   const title = device.type === 'lvm' ? `volume group ${getVolumeGroup(device)}` : `block device ${device.name} (${device.type})`;
   return `${title} would not be activated again`;
@@ -84,7 +84,7 @@ function findStorageObstacle(
  * mapped devices and all volume groups except the one that holds `/`. Nothing reactivates them, because udev does not replay its
  * events, and mounting one of them then sends the node into emergency mode.
  */
-export function findDeactivatedDevice(devices: readonly BlockDevice[]): BlockDevice | undefined {
+export function findBlockDeviceLostInSoftReboot(devices: readonly BlockDevice[]): BlockDevice | undefined {
   const root = devices.find(({ type, holdsRoot }) => type === 'lvm' && holdsRoot);
   const isInRootGroup = (device: BlockDevice) => root !== undefined && getVolumeGroup(device) === getVolumeGroup(root);
   return devices.find((device) => (device.type === 'lvm' ? !isInRootGroup(device) : !plainDeviceTypes.includes(device.type)));

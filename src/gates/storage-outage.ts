@@ -3,14 +3,20 @@ import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import {
-  needsTargetNode,
+  evacuationNeedsTargetNode,
   isShutdownMethod,
-  methodRestartsGuest,
+  evacuationRestartsGuest,
   chooseEvacuationMethod,
   type GuestPolicyConfig,
   type EvacuationMethod,
 } from '../model/guests/evacuation-method.ts';
-import { identifyGuest, identifyNode, listServedStorages, listStorageConsumers, providesQuorumVote } from './dependencies.ts';
+import {
+  guestToMachineIdentity,
+  nodeToMachineIdentity,
+  listServedStorages,
+  listStorageConsumers,
+  providesQuorumVote,
+} from './dependencies.ts';
 
 /**
  * What happens to a guest whose storage server goes down.
@@ -40,26 +46,28 @@ export function forecastStorageOutages(
   const guests = cluster.guests.known && Object.keys(cluster.storageServers ?? {}).length > 0 ? cluster.guests.value : [];
   const restarting = guests.filter(
     (guest) =>
-      guest.node === node.name && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind),
+      guest.node === node.name &&
+      needsEvacuation(guest) &&
+      evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind),
   );
   // `providers` is a work list of everything that goes down, where `undefined` stands for the node itself. The loop appends each guest
   // that gets shut down, and `for...of` visits those additions too.
   const providers = new Set<GuestFacts | undefined>([undefined, ...restarting]);
   const outages: StorageOutage[] = [];
   for (const provider of providers) {
-    const identity = provider === undefined ? identifyNode(node) : identifyGuest(provider);
+    const identity = provider === undefined ? nodeToMachineIdentity(node) : guestToMachineIdentity(provider);
     const providerWay = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
     const consumers = listStorageConsumers(identity, cluster).map((guest) => ({
       guest,
       fate: decideConsumerOutcome(providerWay, {
         way: chooseEvacuationMethod(guest, cluster, config),
         isLocal: guest.node === node.name,
-        votes: providesQuorumVote(identifyGuest(guest), cluster),
+        votes: providesQuorumVote(guestToMachineIdentity(guest), cluster),
       }),
     }));
     if (consumers.length === 0) continue;
     const storages = listServedStorages(identity, cluster);
-    outages.push({ ...(provider === undefined ? {} : { provider }), moves: needsTargetNode(providerWay), storages, consumers });
+    outages.push({ ...(provider === undefined ? {} : { provider }), moves: evacuationNeedsTargetNode(providerWay), storages, consumers });
     for (const { guest, fate } of consumers) if (fate === 'stopped') providers.add(guest);
   }
   return outages;
@@ -76,13 +84,13 @@ interface Consumer {
 function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, votes }: Consumer): StorageConsumerOutcome {
   if (!isLocal && votes) return 'stalled';
   if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
-  if (needsTargetNode(providerWay)) return 'stalled';
+  if (evacuationNeedsTargetNode(providerWay)) return 'stalled';
   // An HA guest (`ha-stop`) can only be shut down if it is on the node being patched. Guests on other nodes need a plain `shutdown`.
   return (isLocal ? isShutdownMethod(way) : way === 'shutdown') ? 'stopped' : 'stalled';
 }
 
 /** Lists the guests on other nodes that are shut down for this node's reboot. */
-export function listRemoteConsumersToStop(
+export function listRemoteStorageConsumersToStop(
   node: Pick<NodeFacts, 'name' | 'address'>,
   cluster: ClusterState,
   config: GuestPolicyConfig,

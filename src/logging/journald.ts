@@ -6,7 +6,7 @@ import type { Level } from 'pino';
 const priorities: Readonly<Record<Level, number>> = { fatal: 2, error: 3, warn: 4, info: 6, debug: 7, trace: 7 };
 
 /** journald strips this prefix from a line and stores it as the priority that `journalctl -p` filters by. */
-export function formatPriorityPrefix(level: Level): string {
+export function formatJournaldPriorityPrefix(level: Level): string {
   return `<${priorities[level]}>`;
 }
 
@@ -16,7 +16,7 @@ export function formatPriorityPrefix(level: Level): string {
  *
  * @param journalStream The value of JOURNAL_STREAM, a device and an inode such as `8:12345`.
  */
-export function isConnectedToJournal(journalStream: string | undefined, descriptor: number): boolean {
+export function isConnectedToJournald(journalStream: string | undefined, descriptor: number): boolean {
   if (journalStream === undefined) return false;
   const { dev, ino } = fstatSync(descriptor, { bigint: true });
   return journalStream === `${dev}:${ino}`;

@@ -2,7 +2,7 @@
 import { pino, type Level, type Logger } from 'pino';
 import { redactDeep } from '../model/text/redact.ts';
 import type { Clock } from '../ports/clock.ts';
-import { formatPriorityPrefix } from './journald.ts';
+import { formatJournaldPriorityPrefix } from './journald.ts';
 import { formatLogLine } from './log-line.ts';
 
 export type { Logger } from 'pino';
@@ -30,7 +30,7 @@ const secretFields = ['password', 'secret', 'token'];
 export function createLogger({ clock, level, journal, write, redact }: LoggerOptions): Logger {
   const writeRecord = (json: string): void => {
     const { level: recordLevel, time, ...fields } = JSON.parse(json) as LogRecord;
-    const prefix = journal ? formatPriorityPrefix(recordLevel) : formatTimePrefix(recordLevel, time);
+    const prefix = journal ? formatJournaldPriorityPrefix(recordLevel) : formatTimePrefix(recordLevel, time);
     // Values are redacted first, because quoting could disguise a secret. The line is redacted too, because joined values could form one.
     write(`${prefix}${redact(formatLogLine(redactDeep(fields, redact)))}\n`);
   };

@@ -2,9 +2,9 @@
  * Formats each event of a run as one log line. The service log, the live view, `proxroll history`, rehearsals and the golden logs all
  * use these lines.
  */
-import type { GuestBaseline } from '../model/run/health.ts';
-import { listFinalGuestProblems, listFinalGuestRemarks } from '../model/guests/final-guest-state.ts';
-import type { GuestOperation, JournalEntry, RunEvent, Wave } from '../model/run/event.ts';
+import type { GuestHealthBaseline } from '../model/run/health.ts';
+import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../model/guests/final-guest-state.ts';
+import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
 import { getShortStepKind, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import { applyJournalEntry, type RunState } from '../engine/journal/run-state.ts';
@@ -19,10 +19,10 @@ import {
   formatChangedSettings,
   formatStepName,
 } from '../report/status/results.ts';
-import { formatFindingTitle, sortBySeverity } from '../report/plan/findings.ts';
+import { formatFindingTitle, sortFindingsBySeverity } from '../report/plan/findings.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
-import { describeStepEvent, formatDetail } from './step-lines.ts';
+import { describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -78,7 +78,7 @@ export function addJournaldPriority({ level, text }: RunLogLine): string {
   return `<${priority[level]}>${text}`;
 }
 
-function formatBaseline({ title, probes }: GuestBaseline): string {
+function formatBaseline({ title, probes }: GuestHealthBaseline): string {
   return probes.length === 0 ? `${title} does not respond, so the run will not wait for it` : `${title} answers on ${formatList(probes)}`;
 }
 
@@ -99,11 +99,11 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'step.retried':
       return warning(`${event.step}: trying again (${event.detail})`);
     case 'step.done':
-      return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetail(event.detail)}`);
+      return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetailInParentheses(event.detail)}`);
     case 'loan.taken':
       return info(`temporary: ${getTemporaryChangeLabel(event.loan)}`);
     case 'loan.returned':
-      return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetail(event.detail)}`);
+      return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetailInParentheses(event.detail)}`);
     case 'guests.probed':
       return info(`${event.turn}: before their restart: ${event.guests.map(formatBaseline).join('; ')}`);
     case 'guest.leaving':
@@ -131,14 +131,14 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         event.patched.length === 0
           ? 'nothing was patched'
           : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
-      const remarks = event.after === undefined ? [] : listFinalGuestRemarks(event.after);
+      const remarks = event.after === undefined ? [] : listPostRunGuestRemarks(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
       const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // Machines that could not be patched were logged earlier. This line is a warning only if something is not back to normal.
       const needsAttention =
         event.unhealthy !== undefined ||
         state.loans.length > 0 ||
-        (event.after !== undefined && listFinalGuestProblems(event.after, state.loans).length > 0);
+        (event.after !== undefined && listPostRunGuestProblems(event.after, state.loans).length > 0);
       return needsAttention ? warning(text) : info(text);
     }
     case 'run.abandoned':
@@ -214,7 +214,7 @@ function describeFailedOperation(operation: GuestOperation | undefined): string 
   return operation === 'start' ? 'did not start' : 'stays';
 }
 
-function formatWaveName(wave: Wave): string {
+function formatWaveName(wave: StepGroupId): string {
   const node = wave.slice(wave.indexOf(':') + 1);
   if (wave.startsWith('before:')) return `${node}, before its upgrade`;
   if (wave.startsWith('after:')) return `${node}, after its upgrade`;
@@ -251,7 +251,7 @@ function warning(text: string): RunLogLine {
 
 /** Formats each finding as a single line for the service log. */
 export function formatFindingLogLines(findings: readonly Finding[]): readonly RunLogLine[] {
-  return sortBySeverity(findings).map((finding) => ({
+  return sortFindingsBySeverity(findings).map((finding) => ({
     level: isBlockingFinding(finding) ? 'err' : finding.severity === 'warning' ? 'warning' : 'info',
     text: toSingleLine(
       [

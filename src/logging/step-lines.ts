@@ -65,9 +65,9 @@ type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'st
 /** Formats an event as a line such as `pve2: moving its guests back`. */
 export function describeStepEvent(event: StepEvent): string {
   const { machine, activity, needsReason } = describeStep(event.step);
-  if (event.type === 'step.started') return `${machine}: ${activity}${needsReason ? formatDetail(event.why) : ''}`;
-  if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetail(event.detail)}`;
-  return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetail(event.detail)}`;
+  if (event.type === 'step.started') return `${machine}: ${activity}${needsReason ? formatDetailInParentheses(event.why) : ''}`;
+  if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetailInParentheses(event.detail)}`;
+  return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
 }
 
 /** A step id has the form `stage/machine/kind`. A journal from another release may contain a kind that is not listed here. */
@@ -83,6 +83,6 @@ function describeStep(id: string): { readonly machine: string; readonly activity
 }
 
 /** Puts a detail in parentheses after a space, or returns an empty string if there is none. */
-export function formatDetail(detail: string | undefined): string {
+export function formatDetailInParentheses(detail: string | undefined): string {
   return detail === undefined || detail === '' ? '' : ` (${detail})`;
 }

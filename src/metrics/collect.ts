@@ -4,7 +4,7 @@
  * Neither source says how long a condition has lasted, so those start times are stored in `metrics.json` in the state directory.
  * Deleting that file loses only the start times.
  */
-import { isIncomplete } from '../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
 import { aptActions } from '../model/run/progress.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { AptMetrics, ClusterMetrics, MachinePatchStatus, NodeMetrics, RebootReason, RunMetrics, RunResult } from '../model/metrics.ts';
@@ -19,7 +19,7 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
-export function addClusterStateToHistory(
+export function addClusterStateToMetricsHistory(
   before: MetricsHistory,
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
 ): MetricsHistory {
@@ -39,7 +39,7 @@ export function addClusterStateToHistory(
 }
 
 /** Records when each machine was patched and when a run last succeeded. */
-export function addRunToHistory(before: MetricsHistory, state: RunState): MetricsHistory {
+export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   const nodes = { ...before.nodes };
   const machines = { ...before.machines };
   for (const { node, stage, atMs, packages, rebooted, left, failed = false } of state.nodesDone) {
@@ -54,13 +54,14 @@ export function addRunToHistory(before: MetricsHistory, state: RunState): Metric
     const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
     nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
   }
-  const isSuccess = state.phase === 'finished' && !isIncomplete(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
+  const isSuccess =
+    state.phase === 'finished' && !hasRunFailuresOrHealthProblems(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
   const success = isSuccess && state.lastAtMs > (before.lastSuccessMs ?? 0) ? { lastSuccessMs: state.lastAtMs } : {};
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
 }
 
 /** Marks the machines that no stage manages any more. Otherwise their metrics would remain, and alerts about them could never resolve. */
-export function markRemovedMachines(
+export function markRemovedMachinesInMetricsHistory(
   before: MetricsHistory,
   { stages, config }: Pick<Runtime, 'stages' | 'config'>,
   clusterState: ClusterState,
@@ -75,7 +76,7 @@ export function markRemovedMachines(
 }
 
 /** Records when the node's oldest pending security fix was published. */
-export function recordFixPublicationTime(before: MetricsHistory, node: string, publishedAtMs: number): MetricsHistory {
+export function recordSecurityFixPublicationTime(before: MetricsHistory, node: string, publishedAtMs: number): MetricsHistory {
   return { ...before, nodes: { ...before.nodes, [node]: { ...before.nodes[node], publishedAtMs } } };
 }
 
@@ -189,7 +190,7 @@ function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptMetrics[]
 }
 
 export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetrics {
-  const hasFailed = state.phase === 'finished' && isIncomplete(state);
+  const hasFailed = state.phase === 'finished' && hasRunFailuresOrHealthProblems(state);
   const result: RunResult = state.phase === 'running' && !isRunActive ? 'failed' : hasFailed ? 'incomplete' : state.phase;
   const memoryByVmid = new Map(
     state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? [],

@@ -1,8 +1,8 @@
 /** Exports metrics for monitoring while a run progresses, after it has ended, and on demand. */
-import { archivePublishTimesQuery, findOldestSecurityFixMs } from '../clients/apt/downloaded-archives.ts';
+import { debPublishTimesQuery, findOldestSecurityFixPublishedAtMs } from '../clients/apt/downloaded-archives.ts';
 import type { HostShell } from '../clients/core/command.ts';
 import { runQuery, tryQuery } from '../clients/core/query.ts';
-import { isTimerActiveQuery } from '../clients/linux/proxroll-units.ts';
+import { isProxrollTimerActiveQuery } from '../clients/linux/proxroll-units.ts';
 import { isGuestConfiguredForPatching } from '../config/machine-settings.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { RunEvent } from '../model/run/event.ts';
@@ -19,17 +19,17 @@ import { readMachinePatchStatuses } from '../engine/lifecycle/run-stages.ts';
 import {
   forecastNextRun,
   buildMetrics,
-  markRemovedMachines,
-  recordFixPublicationTime,
-  addRunToHistory,
-  addClusterStateToHistory,
+  markRemovedMachinesInMetricsHistory,
+  recordSecurityFixPublicationTime,
+  addRunToMetricsHistory,
+  addClusterStateToMetricsHistory,
   buildRunMetrics,
   type NextRunForecast,
 } from './collect.ts';
 import { listRuns, readRun } from '../engine/journal/stored-runs.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import { listGuestsWithUpdates } from '../stages/guests/list-guests.ts';
+import { listGuestUpdateStatuses } from '../stages/guests/list-guests.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
 import { readMetricsHistory, writeMetricsHistory, type MetricsHistory } from '../engine/journal/metrics-history.ts';
@@ -104,24 +104,24 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     enqueueUpdate(async (history) => {
       const archives = await runQuery(
         { shell, host: { name: node, own: node === state.node, ...omitUndefined({ address: facts.address }) } },
-        archivePublishTimesQuery,
+        debPublishTimesQuery,
       );
-      const oldestMs = findOldestSecurityFixMs(set, archives);
-      return oldestMs === undefined ? history : recordFixPublicationTime(history, node, oldestMs);
+      const oldestMs = findOldestSecurityFixPublishedAtMs(set, archives);
+      return oldestMs === undefined ? history : recordSecurityFixPublicationTime(history, node, oldestMs);
     });
   };
 
   return {
     onClusterState: (current) => {
       clusterState = current;
-      enqueueUpdate((history) => markRemovedMachines(addClusterStateToHistory(history, current), runtime, current));
+      enqueueUpdate((history) => markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, current), runtime, current));
     },
     onEvent: ({ event }, state) => {
       lastRun = state;
       const step = event.type === 'step.done' ? state.steps.get(event.step)?.step : undefined;
       if (step?.kind === 'fetch') recordOldestFix(step.node, state);
       if (event.type === 'step.started') void pollAptProgress();
-      if (updatingEvents.includes(event.type)) enqueueUpdate((history) => addRunToHistory(history, state));
+      if (updatingEvents.includes(event.type)) enqueueUpdate((history) => addRunToMetricsHistory(history, state));
     },
     onEnd: ({ kind }) => {
       if (kind === 'blocked' || kind === 'busy') enqueueUpdate((history) => ({ ...history, refusedAtMs: clock.now() }));
@@ -140,7 +140,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           clusterState = await discoverCluster(runtime);
           machines = await readMachineConditions(runtime, clusterState);
           forecast = await readNextRunForecast(runtime, clusterState);
-          return markRemovedMachines(addClusterStateToHistory(history, clusterState), runtime, clusterState);
+          return markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
         });
       await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : 2 * 60_000, queue);
     },
@@ -161,10 +161,10 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
     const read = await readRun(store, run);
     if (!read.readable) continue;
     lastRun = read.state;
-    history = addRunToHistory(history, read.state);
+    history = addRunToMetricsHistory(history, read.state);
   }
   const clusterState = await discoverCluster(runtime);
-  history = markRemovedMachines(addClusterStateToHistory(history, clusterState), runtime, clusterState);
+  history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
   // While a run is active, only its process may write the history.
   if (!isRunActive) await writeMetricsHistory(store, history);
   const machines = await readMachineConditions(runtime, clusterState);
@@ -190,7 +190,10 @@ export async function refreshRunMetrics(
 /** Returns `undefined` if the state of the timer cannot be read. */
 async function readNextRunForecast(runtime: Runtime, clusterState: ClusterState): Promise<NextRunForecast | undefined> {
   const localShell: HostShell = { shell: runtime.ports.shell, host: { name: clusterState.ownNode, own: true } };
-  const [timer, hold] = await Promise.all([tryQuery(localShell, isTimerActiveQuery), readClusterHold(localShell, runtime.ports.clock)]);
+  const [timer, hold] = await Promise.all([
+    tryQuery(localShell, isProxrollTimerActiveQuery),
+    readClusterHold(localShell, runtime.ports.clock),
+  ]);
   return timer.known ? forecastNextRun(runtime, clusterState, timer.value && hold === undefined) : undefined;
 }
 
@@ -201,7 +204,7 @@ async function readMachineConditions(runtime: Runtime, clusterState: ClusterStat
   const others = all.filter((guest) => !guest.template && !isGuestConfiguredForPatching(config, guest)).map(({ vmid }) => vmid);
   const [named, listed] = await Promise.all([
     readMachinePatchStatuses(runtime, clusterState),
-    others.length === 0 ? [] : listGuestsWithUpdates(runtime, clusterState, others),
+    others.length === 0 ? [] : listGuestUpdateStatuses(runtime, clusterState, others),
   ]);
   return [
     ...named,

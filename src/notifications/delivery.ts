@@ -15,7 +15,7 @@ import {
 import { HttpRequestError, type Http, type HttpResponse, type HttpRequest } from '../ports/http.ts';
 import { MailError, type Mailer, type MailTransport } from '../ports/mail.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import { buildNodeDownMessage } from './run-messages.ts';
+import { buildNodeDownNotification } from './run-messages.ts';
 import { buildEmail } from './email.ts';
 
 export interface NotificationTransports {
@@ -24,7 +24,7 @@ export interface NotificationTransports {
 }
 
 /** Returns the HTML report of a run with secrets removed, or `undefined` if it cannot be generated. */
-export type ReportHtmlLoader = (run: string) => Promise<string | undefined>;
+export type HtmlRunReportLoader = (run: string) => Promise<string | undefined>;
 
 /** E-mails of these kinds have the HTML report attached. */
 const kindsWithReport: readonly NotificationKind[] = ['paused', 'failed', 'finished', 'abandoned'];
@@ -85,7 +85,7 @@ export async function deliverNotification(
   receiver: NotificationReceiver,
   message: NotificationMessage,
   { http, mail }: NotificationTransports,
-  loadReport?: ReportHtmlLoader,
+  loadReport?: HtmlRunReportLoader,
 ): Promise<DeliveryResult> {
   try {
     if (receiver.kind === 'mail') {
@@ -113,7 +113,10 @@ export async function deliverNotification(
  *
  * @returns A description of the problem, or `undefined` if there is none.
  */
-export async function probeReceiver(receiver: NotificationReceiver, { http, mail }: NotificationTransports): Promise<string | undefined> {
+export async function probeNotificationReceiver(
+  receiver: NotificationReceiver,
+  { http, mail }: NotificationTransports,
+): Promise<string | undefined> {
   try {
     if (receiver.kind === 'mail') {
       await mail.probe(getMailTransport(receiver), notificationTimeoutMs);
@@ -169,13 +172,13 @@ function describeMailFailure(receiver: NotificationReceiver, { kind, message }: 
  *
  * @returns The file's contents including secrets, or `undefined` if no receiver remains.
  */
-export function buildNodeDownCurlConfig(
+export function buildNodeDownAlertCurlConfig(
   receivers: readonly NotificationReceiver[],
   state: RunState,
   peer: string,
   waitedMs: number,
 ): string | undefined {
-  const message = buildNodeDownMessage(state, peer, waitedMs);
+  const message = buildNodeDownNotification(state, peer, waitedMs);
   return buildCurlConfig(
     receivers
       .filter((receiver) => receiverAcceptsMessage(receiver, message))

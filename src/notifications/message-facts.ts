@@ -12,24 +12,24 @@ import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export type NameValuePair = readonly [name: string, value: string];
 
-export function toMessageFacts(...pairs: readonly NameValuePair[]): readonly NotificationFact[] {
+export function toNotificationFacts(...pairs: readonly NameValuePair[]): readonly NotificationFact[] {
   return pairs.map(([name, value]) => ({ name: toSingleLine(name), value: toSingleLine(value) === '' ? '-' : toSingleLine(value) }));
 }
 
 /** Builds the full list of facts and, only if it differs, the brief list for small screens. */
-export function buildFullAndBriefFacts(
+export function buildFullAndBriefNotificationFacts(
   full: readonly NameValuePair[],
   brief: readonly NameValuePair[],
 ): Pick<NotificationMessage, 'facts' | 'brief'> {
-  return { facts: toMessageFacts(...full), ...(isDeepStrictEqual(brief, full) ? {} : { brief: toMessageFacts(...brief) }) };
+  return { facts: toNotificationFacts(...full), ...(isDeepStrictEqual(brief, full) ? {} : { brief: toNotificationFacts(...brief) }) };
 }
 
-export function getMessageOrigin(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
+export function getNotificationOrigin(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
   return { cluster: state.cluster, host: state.node, run: state.run, atMs };
 }
 
 /** Lists the result of each machine, one per line. */
-export function listMachineFacts(state: RunState): readonly NameValuePair[] {
+export function listMachineResultNotificationFacts(state: RunState): readonly NameValuePair[] {
   return buildMachineStatusRows(state).map((row) => toMachineFact(row, state));
 }
 
@@ -41,9 +41,9 @@ function toMachineFact(row: MachineStatusRow, state: RunState): NameValuePair {
 const maxListedMachines = 6;
 
 /** Lists machines individually only if they are active or have a problem. Those that are done or waiting share one line each. */
-export function summarizeMachineFacts(state: RunState): readonly NameValuePair[] {
+export function summarizeMachineResultNotificationFacts(state: RunState): readonly NameValuePair[] {
   const rows = buildMachineStatusRows(state);
-  if (rows.length <= maxListedMachines) return listMachineFacts(state);
+  if (rows.length <= maxListedMachines) return listMachineResultNotificationFacts(state);
   const isPlain = ({ status, done }: MachineStatusRow) => status === 'waiting' || (status === 'done' && done?.left.length === 0);
   const groupByStatus = (name: string, status: MachineStatusRow['status']): readonly NameValuePair[] => {
     const nodes = rows.filter((row) => row.status === status && isPlain(row)).map((row) => row.node);
@@ -56,7 +56,7 @@ export function summarizeMachineFacts(state: RunState): readonly NameValuePair[]
   ];
 }
 
-export function listTemporaryChangeFacts(state: RunState): readonly NameValuePair[] {
+export function listTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
   return state.loans.map((change) => {
     const { what, byHand } = getTemporaryChangeStatus(change, state);
     return ['temporary change', `${what}; by hand: ${byHand}`];
@@ -67,10 +67,10 @@ export function listTemporaryChangeFacts(state: RunState): readonly NameValuePai
 const maxListedGuests = 3;
 
 /** Lists the temporary changes. If many guests are affected, they share one line that refers to `proxroll loans`. */
-export function summarizeTemporaryChangeFacts(state: RunState): readonly NameValuePair[] {
+export function summarizeTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
   const titles = state.loans.flatMap((change) => ('vmid' in change ? [change.title] : []));
-  if (titles.length <= maxListedGuests) return listTemporaryChangeFacts(state);
-  const others = listTemporaryChangeFacts({ ...state, loans: state.loans.filter((change) => !('vmid' in change)) });
+  if (titles.length <= maxListedGuests) return listTemporaryChangeNotificationFacts(state);
+  const others = listTemporaryChangeNotificationFacts({ ...state, loans: state.loans.filter((change) => !('vmid' in change)) });
   return [
     ...others,
     [
@@ -81,13 +81,13 @@ export function summarizeTemporaryChangeFacts(state: RunState): readonly NameVal
 }
 
 /** Merges facts that have the same value into one line that lists all their names. */
-export function mergeFactsByValue(pairs: readonly NameValuePair[]): readonly NameValuePair[] {
+export function mergeNotificationFactsByValue(pairs: readonly NameValuePair[]): readonly NameValuePair[] {
   const names = new Map<string, string[]>();
   for (const [name, value] of pairs) names.set(value, [...(names.get(value) ?? []), name]);
   return [...names].map(([value, all]) => [formatTruncatedList(all), value]);
 }
 
-export function listGuestsDownFacts(state: RunState): readonly NameValuePair[] {
+export function listGuestsDownNotificationFacts(state: RunState): readonly NameValuePair[] {
   const titles = listGuestsDown(state);
   return titles.length === 0 ? [] : [['not running now', formatTruncatedList(titles)]];
 }
@@ -101,7 +101,7 @@ const problemsPage = '/pve-docs/proxroll.html';
  * @param web - The URL of the Proxmox VE web interface. Without it, no links are added.
  * @param hasPage - Whether proxroll's own web page is enabled.
  */
-export function addMessageLinks(message: NotificationMessage, web: string | undefined, hasPage = false): NotificationMessage {
+export function addNotificationLinks(message: NotificationMessage, web: string | undefined, hasPage = false): NotificationMessage {
   const { kind, code, run, host } = message;
   if (web === undefined) return message;
   const [label, path] = kind === 'planned' ? ['See the plan', 'plan'] : ['See the run', ''];

@@ -8,24 +8,24 @@ import { countSecurityUpdates, emptyPackageSet, type PackageSet } from '../model
 import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/plan/step.ts';
 import { getStepMemo, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
-import { getMessageOrigin, buildFullAndBriefFacts, type NameValuePair } from './message-facts.ts';
+import { getNotificationOrigin, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 /** Builds the notification from the journal alone. No node is queried, so the notification cannot delay the reboot. */
-export function buildRebootMessage(state: RunState, step: RebootStep, atMs: number): NotificationMessage {
+export function buildRebootNotification(state: RunState, step: RebootStep, atMs: number): NotificationMessage {
   const affected = listAffectedGuests(state, step.node);
   const condition = getRecordedCondition(state, step);
   const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
   const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
   return {
-    ...getMessageOrigin(state, atMs),
+    ...getNotificationOrigin(state, atMs),
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
     text: step.node === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
-    ...buildFullAndBriefFacts(
+    ...buildFullAndBriefNotificationFacts(
       [
         ['why', step.why],
         ...details,

@@ -1,13 +1,13 @@
 /** Decides which events of a run trigger a notification, and builds the text of each notification. */
-import { isIncomplete } from '../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
 import { pluralize, formatDuration, formatList } from '../model/text/format.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
-import { listFinalGuestRemarks, type FinalGuestState } from '../model/guests/final-guest-state.ts';
+import { listPostRunGuestRemarks, type PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import { describeTemporaryChange } from '../model/run/temporary-change.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
-import { describePauseWaitsFor, getPauseTraits } from '../model/run/pause.ts';
+import { describeWhatPauseWaitsFor, getPauseTraits } from '../model/run/pause.ts';
 import { isEmptyPlan, isUpToDate } from '../model/plan/plan.ts';
 import { formatActiveDuration } from '../model/time/active-duration.ts';
 import { isMachineStep, getShortStepKind } from '../model/plan/step.ts';
@@ -15,20 +15,20 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
-  getMessageOrigin,
-  listGuestsDownFacts,
-  toMessageFacts,
-  buildFullAndBriefFacts,
-  listTemporaryChangeFacts,
-  summarizeTemporaryChangeFacts,
-  summarizeMachineFacts,
-  listMachineFacts,
-  mergeFactsByValue,
+  getNotificationOrigin,
+  listGuestsDownNotificationFacts,
+  toNotificationFacts,
+  buildFullAndBriefNotificationFacts,
+  listTemporaryChangeNotificationFacts,
+  summarizeTemporaryChangeNotificationFacts,
+  summarizeMachineResultNotificationFacts,
+  listMachineResultNotificationFacts,
+  mergeNotificationFactsByValue,
   type NameValuePair,
 } from './message-facts.ts';
 import { wasSkippedOrFailed } from '../report/status/machine-rows.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
-import { buildRebootMessage } from './reboot-message.ts';
+import { buildRebootNotification } from './reboot-message.ts';
 import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
 
 /**
@@ -36,7 +36,7 @@ import { formatMachineCounts, formatRunOutcome } from '../report/status/results.
  *
  * @param state - The run's state after this entry was applied.
  */
-export function buildEventMessage({ event, at }: JournalEntry, state: RunState): NotificationMessage | undefined {
+export function buildJournalEventNotification({ event, at }: JournalEntry, state: RunState): NotificationMessage | undefined {
   switch (event.type) {
     case 'plan.made':
       return isEmptyPlan(event.plan) ? undefined : buildStartMessage(state, at);
@@ -44,33 +44,33 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
       return buildRestartMessage(state, event.step, at);
     case 'run.paused':
       return {
-        ...getMessageOrigin(state, at),
+        ...getNotificationOrigin(state, at),
         kind: 'paused',
         severity: getPauseTraits(event.code).severity ?? 'error',
         outcome: formatRunOutcome(state),
-        text: `The run is paused and is waiting for ${describePauseWaitsFor(event.code)}. For details, run: proxroll explain ${event.code}`,
+        text: `The run is paused and is waiting for ${describeWhatPauseWaitsFor(event.code)}. For details, run: proxroll explain ${event.code}`,
         code: event.code,
-        ...buildFullAndBriefFacts(
+        ...buildFullAndBriefNotificationFacts(
           [
             ['seen', event.seen],
             ['next', event.next],
-            ...listGuestsDownFacts(state),
-            ...listMachineFacts(state),
-            ...listTemporaryChangeFacts(state),
+            ...listGuestsDownNotificationFacts(state),
+            ...listMachineResultNotificationFacts(state),
+            ...listTemporaryChangeNotificationFacts(state),
           ],
           [
             ['seen', event.seen],
             ['next', event.next],
-            ...listGuestsDownFacts(state),
-            ...summarizeMachineFacts(state),
-            ...summarizeTemporaryChangeFacts(state),
+            ...listGuestsDownNotificationFacts(state),
+            ...summarizeMachineResultNotificationFacts(state),
+            ...summarizeTemporaryChangeNotificationFacts(state),
           ],
         ),
       };
     case 'run.finished': {
-      const hasFailed = isIncomplete(state);
+      const hasFailed = hasRunFailuresOrHealthProblems(state);
       return {
-        ...getMessageOrigin(state, at),
+        ...getNotificationOrigin(state, at),
         kind: 'finished',
         severity: hasFailed ? 'error' : event.left.length === 0 && state.warnings.length === 0 ? 'info' : 'warning',
         outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
@@ -81,15 +81,15 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
           .map((text) => `${text}.`)
           .join(' '),
         ...(hasFailed ? { code: '6' } : {}),
-        ...buildFullAndBriefFacts(
+        ...buildFullAndBriefNotificationFacts(
           [
-            ...listMachineFacts(state),
+            ...listMachineResultNotificationFacts(state),
             ...listRemainingFacts(event.left, state),
             ...listRemarkFacts(event.after),
             ...listWarningFacts(state),
           ],
           [
-            ...summarizeMachineFacts(state),
+            ...summarizeMachineResultNotificationFacts(state),
             ...listRemainingFacts(event.left, state),
             ...listRemarkFacts(event.after),
             ...listWarningFacts(state),
@@ -101,7 +101,7 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
       // A refused start has a notification of its own.
       if (event.refused !== undefined && event.outstanding.length === 0) return undefined;
       return {
-        ...getMessageOrigin(state, at),
+        ...getNotificationOrigin(state, at),
         kind: 'abandoned',
         severity: event.outstanding.length === 0 ? 'warning' : 'error',
         outcome:
@@ -109,7 +109,10 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
             ? 'cancelled, temporary changes undone'
             : `cancelled, ${pluralize(event.outstanding.length, 'change')} to undo by hand`,
         text: 'Nodes that were already patched stay patched.',
-        facts: toMessageFacts(...event.outstanding.map((text): NameValuePair => ['undo by hand', text]), ...listMachineFacts(state)),
+        facts: toNotificationFacts(
+          ...event.outstanding.map((text): NameValuePair => ['undo by hand', text]),
+          ...listMachineResultNotificationFacts(state),
+        ),
       };
     case 'run.resumed':
       return buildResumedRebootMessage(state, at);
@@ -136,7 +139,7 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
  *
  * @param cause - The findings that block the run, or a description of the run that holds the cluster lock.
  */
-export function buildRunBlockedMessage(
+export function buildRunBlockedNotification(
   origin: { readonly cluster: string; readonly host: string },
   atMs: number,
   cause: readonly Finding[] | string,
@@ -149,7 +152,7 @@ export function buildRunBlockedMessage(
       outcome: 'not started: another run is in progress',
       text: '',
       code: '5',
-      facts: toMessageFacts(['held by', cause]),
+      facts: toNotificationFacts(['held by', cause]),
     };
   const blockers = cause.filter(isBlockingFinding);
   return {
@@ -158,7 +161,7 @@ export function buildRunBlockedMessage(
     outcome: `not started: ${blockers[0]?.what ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
     text: 'Nothing was changed. For the full list, run: proxroll check',
     code: blockers[0]?.check ?? '3',
-    facts: toMessageFacts(
+    facts: toNotificationFacts(
       ...blockers
         .slice(0, 12)
         .map(({ subject, what, seen, next }): NameValuePair => [subject, [what, seen, next].filter((part) => part !== '').join('; ')]),
@@ -167,26 +170,26 @@ export function buildRunBlockedMessage(
 }
 
 /** Builds the notification that the timer started no run because the previous one is still paused. */
-export function buildStillPausedMessage(state: RunState, atMs: number): NotificationMessage {
+export function buildStillPausedNotification(state: RunState, atMs: number): NotificationMessage {
   const { what = 'unknown reason', seen = '', next = '' } = state.paused ?? {};
   return {
-    ...getMessageOrigin(state, atMs),
+    ...getNotificationOrigin(state, atMs),
     kind: 'blocked',
     severity: 'error',
     outcome: 'not started: the last run is paused',
     text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${what}.`,
     code: state.paused?.code ?? '4',
-    facts: toMessageFacts(
+    facts: toNotificationFacts(
       ['seen', seen],
       ['next', next],
       ['or cancel it with', 'proxroll cancel'],
-      ...summarizeTemporaryChangeFacts(state),
+      ...summarizeTemporaryChangeNotificationFacts(state),
     ),
   };
 }
 
 /** Builds the notification that the service exited with an error in the middle of a run. */
-export function buildRunFailedMessage(
+export function buildRunFailedNotification(
   origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run'>,
   atMs: number,
   why: string,
@@ -199,30 +202,30 @@ export function buildRunFailedMessage(
     outcome: 'the run was interrupted by an error',
     text: 'Operations that were already started keep running on the nodes. The run can be resumed where it stopped.',
     code: '1',
-    facts: toMessageFacts(['seen', why], ['next', 'check the log (journalctl -u proxroll), then run: proxroll resume']),
+    facts: toNotificationFacts(['seen', why], ['next', 'check the log (journalctl -u proxroll), then run: proxroll resume']),
   };
 }
 
 /** Builds the alert that a peer node sends if the node running proxroll does not come back. It is prepared before that node reboots. */
-export function buildNodeDownMessage(state: RunState, peer: string, waitedMs: number): NotificationMessage {
+export function buildNodeDownNotification(state: RunState, peer: string, waitedMs: number): NotificationMessage {
   const changes = state.loans.filter((change) => change.kind !== 'guard');
   return {
-    ...getMessageOrigin(state, state.lastAtMs),
+    ...getNotificationOrigin(state, state.lastAtMs),
     host: peer,
     kind: 'not-back',
     severity: 'error',
     outcome: `${state.node} is not back`,
     text: `${state.node}, the node that runs proxroll, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} is now undoing the temporary changes made for that reboot.`,
-    facts: toMessageFacts(
+    facts: toNotificationFacts(
       ['next', `check the console of ${state.node}; the run continues automatically once it is up`],
       ...changes.map((change): NameValuePair => ['temporary change', describeTemporaryChange(change)]),
-      ...listMachineFacts(state),
+      ...listMachineResultNotificationFacts(state),
     ),
   };
 }
 
 /** Builds the message that `proxroll notify test` sends. */
-export function buildTestMessage(host: string, atMs: number): NotificationMessage {
+export function buildTestNotification(host: string, atMs: number): NotificationMessage {
   return {
     kind: 'test',
     severity: 'info',
@@ -231,7 +234,7 @@ export function buildTestMessage(host: string, atMs: number): NotificationMessag
     atMs,
     outcome: 'test message',
     text: 'If you can read this, proxroll can reach you. Nothing has happened on the cluster.',
-    facts: toMessageFacts(['next', 'nothing to do']),
+    facts: toNotificationFacts(['next', 'nothing to do']),
   };
 }
 
@@ -251,16 +254,16 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
   });
   const order = [...nodes, ...machines.map(({ node, gets }): NameValuePair => [node, gets.join('; ')])];
   return {
-    ...getMessageOrigin(state, atMs),
+    ...getNotificationOrigin(state, atMs),
     kind: 'started',
     severity: 'info',
     outcome: `started: ${formatMachineCounts([...tracks, ...machines])}`,
     text: '',
-    ...buildFullAndBriefFacts(
+    ...buildFullAndBriefNotificationFacts(
       [...order, ...left.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
       [
-        ...mergeFactsByValue(order),
-        ...mergeFactsByValue(left.map(({ subject, why }): NameValuePair => [subject, why])).map(([who, why]): NameValuePair => [
+        ...mergeNotificationFactsByValue(order),
+        ...mergeNotificationFactsByValue(left.map(({ subject, why }): NameValuePair => [subject, why])).map(([who, why]): NameValuePair => [
           `not planned: ${who}`,
           why,
         ]),
@@ -271,16 +274,16 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
 
 function buildRestartMessage(state: RunState, id: string, atMs: number): NotificationMessage | undefined {
   const step = state.steps.get(id)?.step;
-  if (step?.kind === 'reboot') return buildRebootMessage(state, step, atMs);
+  if (step?.kind === 'reboot') return buildRebootNotification(state, step, atMs);
   if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getShortStepKind(step.kind) !== 'restart')
     return undefined;
   return {
-    ...getMessageOrigin(state, atMs),
+    ...getNotificationOrigin(state, atMs),
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to restart`,
     text: 'The internet connection will be down for a few minutes while this device restarts. The run continues automatically.',
-    facts: toMessageFacts(['why', step.why]),
+    facts: toNotificationFacts(['why', step.why]),
   };
 }
 
@@ -307,8 +310,8 @@ function summarizeWarnings({ warnings: { length } }: RunState): readonly string[
   return length === 0 ? [] : [pluralize(length, 'warning')];
 }
 
-function listRemarkFacts(after: FinalGuestState | undefined): readonly NameValuePair[] {
-  return after === undefined ? [] : listFinalGuestRemarks(after).map((text): NameValuePair => ['note', text]);
+function listRemarkFacts(after: PostRunGuestCheck | undefined): readonly NameValuePair[] {
+  return after === undefined ? [] : listPostRunGuestRemarks(after).map((text): NameValuePair => ['note', text]);
 }
 
 /** Lists the remaining work, except for items that the lines of the individual machines already mention. */

@@ -7,7 +7,7 @@ import { getShortStepKind } from '../model/plan/step.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
-import { toMessageFacts, type NameValuePair } from './message-facts.ts';
+import { toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { formatMachineCounts, chooseMachineNoun } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
@@ -29,7 +29,7 @@ export interface UpcomingRun {
   readonly earlier: readonly RunState[];
 }
 
-export function buildUpcomingRunMessage(
+export function buildUpcomingRunNotification(
   origin: Pick<NotificationMessage, 'cluster' | 'host'>,
   atMs: number,
   { startsMs, plan, findings, approval, earlier }: UpcomingRun,
@@ -52,25 +52,31 @@ export function buildUpcomingRunMessage(
       outcome: `will not start on ${when}: ${blocker.what}`,
       text: '',
       code: blocker.check,
-      facts: toMessageFacts(['blocked by', advice], ...lines),
+      facts: toNotificationFacts(['blocked by', advice], ...lines),
     };
   }
   if (approval === undefined)
-    return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', facts: toMessageFacts(...lines) };
+    return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', facts: toNotificationFacts(...lines) };
   const { approval: approvedPlan, difference } = approval;
   const approved =
     approvedPlan === undefined
       ? ''
       : `approved${approvedPlan.by === undefined ? '' : ` by ${approvedPlan.by}`} on ${formatDateTime(approvedPlan.atMs)}`;
   if (approvedPlan !== undefined && difference === undefined)
-    return { ...base, severity: 'info', outcome: `approved for ${what}`, text: `This plan was ${approved}.`, facts: toMessageFacts(skip) };
+    return {
+      ...base,
+      severity: 'info',
+      outcome: `approved for ${what}`,
+      text: `This plan was ${approved}.`,
+      facts: toNotificationFacts(skip),
+    };
   return {
     ...base,
     severity: 'warning',
     outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
     text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
-    facts: toMessageFacts(...listPlanFacts(plan, earlier), ['to approve it', `proxroll approve ${computePlanDigest(plan)}`], skip),
+    facts: toNotificationFacts(...listPlanFacts(plan, earlier), ['to approve it', `proxroll approve ${computePlanDigest(plan)}`], skip),
   };
 }
 

@@ -6,7 +6,7 @@ export interface SshHostKey {
   readonly fingerprint: string;
 }
 
-export interface MachineKeys {
+export interface MachineTrustStore {
   /**
    * Creates proxroll's SSH key on first use.
    *

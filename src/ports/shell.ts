@@ -11,12 +11,12 @@ export interface Host {
   /** True for the node that runs proxroll, where commands run without SSH. */
   readonly own: boolean;
   /** A guest is reached through the node on which it currently runs. */
-  readonly through?: GuestAccess;
+  readonly through?: GuestAccessViaNode;
   readonly ssh?: SshTarget;
 }
 
 /** Commands enter a container with `pct exec` and a VM through its QEMU guest agent. */
-export interface GuestAccess {
+export interface GuestAccessViaNode {
   readonly node: Host;
   readonly kind: 'lxc' | 'qemu';
   readonly vmid: number;

@@ -1,6 +1,6 @@
 /** Defines the HTTP requests and responses that the web page exchanges with its server adapter. */
 
-export interface PageRequest {
+export interface WebUiRequest {
   readonly method: string;
   readonly path: string;
   /** Header names are in lower case. */
@@ -10,7 +10,7 @@ export interface PageRequest {
   readonly from: string;
 }
 
-export type PageResponse =
+export type WebUiResponse =
   | { readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly body: string }
   /** A live response streams server-sent events until the browser disconnects. */
   | { readonly live: (send: (event: string, data: string) => void, gone: AbortSignal) => Promise<void> };
@@ -25,6 +25,6 @@ export const securityHeaders: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
 };
 
-export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): PageResponse {
+export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): WebUiResponse {
   return { status, headers: { ...securityHeaders, 'content-type': 'text/html; charset=utf-8', ...headers }, body };
 }

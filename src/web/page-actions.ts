@@ -28,19 +28,19 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('withdraw') }),
 ]);
 
-export type PageAction = Readonly<z.infer<typeof actionSchema>>;
+export type WebUiAction = Readonly<z.infer<typeof actionSchema>>;
 
 /** Returns `undefined` if the fields are not a valid action. */
-export function parsePageAction(fields: unknown): PageAction | undefined {
+export function parseWebUiAction(fields: unknown): WebUiAction | undefined {
   return actionSchema.safeParse(fields).data;
 }
 
 const requestSchema = z.strictObject({ ticket: z.string().max(4096), from: z.string().max(64), wish: actionSchema });
 
 /** The web server sends this to the root helper as one line of JSON. The helper verifies the ticket again. */
-export type PageActionRequest = Readonly<z.infer<typeof requestSchema>>;
+export type WebUiActionRequest = Readonly<z.infer<typeof requestSchema>>;
 
-export function parsePageActionRequest(line: string): PageActionRequest | undefined {
+export function parseWebUiActionRequest(line: string): WebUiActionRequest | undefined {
   try {
     return requestSchema.safeParse(JSON.parse(line)).data;
   } catch {
@@ -60,7 +60,7 @@ const factsSchema = z.strictObject({
   others: z.array(z.strictObject({ name: z.string(), address: z.string() })).optional(),
 });
 
-export type RootOnlyFacts = Readonly<z.infer<typeof factsSchema>>;
+export type WebUiPrivilegedData = Readonly<z.infer<typeof factsSchema>>;
 
 const resourcesSchema = z.strictObject({
   nodes: z.array(z.string()).readonly(),
@@ -74,9 +74,9 @@ const resultSchema = z.union([
   z.strictObject({ facts: factsSchema }),
 ]);
 
-export type PageActionResult = Readonly<z.infer<typeof resultSchema>>;
+export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;
 
-export function parsePageActionResult(line: string): PageActionResult {
+export function parseWebUiActionResult(line: string): WebUiActionResult {
   try {
     const parsed = resultSchema.safeParse(JSON.parse(line));
     if (parsed.success) return parsed.data;

@@ -8,9 +8,9 @@ import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/jou
 import { listRuns, readEarlierRuns } from '../engine/journal/stored-runs.ts';
 import { readNewestFullPlan, type SavedPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
-import type { RootOnlyFacts, PageActionResult } from './page-actions.ts';
+import type { WebUiPrivilegedData, WebUiActionResult } from './page-actions.ts';
 
-export interface DisplayedRun {
+export interface WebUiRunData {
   readonly state: RunState;
   /** The most recent entries of the run's journal. */
   readonly recentEntries: readonly JournalEntry[];
@@ -18,9 +18,9 @@ export interface DisplayedRun {
   readonly earlierRuns: readonly RunState[];
 }
 
-export interface StoredPageData {
+export interface WebUiStoredData {
   /** The latest run, which may have ended. */
-  readonly run?: DisplayedRun;
+  readonly run?: WebUiRunData;
   /** This is set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
@@ -37,8 +37,8 @@ const changeMarkerBytes = 4096;
  *
  * @param previous - The previous result. It is reused if nothing has changed, because the page polls every second.
  */
-export async function readStoredPageData(store: StateStore, previous: StoredPageData = {}): Promise<StoredPageData> {
-  const changeMarker = await readChangeMarker(store);
+export async function readWebUiStoredData(store: StateStore, previous: WebUiStoredData = {}): Promise<WebUiStoredData> {
+  const changeMarker = await readStateStoreFingerprint(store);
   if (changeMarker === previous.changeMarker) return addStepProgress(store, previous);
   const name = (await listRuns(store)).at(-1);
   const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous.run);
@@ -51,7 +51,7 @@ export async function readStoredPageData(store: StateStore, previous: StoredPage
   });
 }
 
-export async function readChangeMarker(store: StateStore): Promise<string> {
+export async function readStateStoreFingerprint(store: StateStore): Promise<string> {
   const [runs, plans] = await Promise.all([store.list('runs'), store.list('plans')]);
   const last = runs.at(-1);
   const end = last === undefined ? '' : await store.readPart(getJournalPath(last), 'end', changeMarkerBytes);
@@ -61,8 +61,8 @@ export async function readChangeMarker(store: StateStore): Promise<string> {
 async function readDisplayedRun(
   store: StateStore,
   name: string,
-  previous: StoredPageData['run'],
-): Promise<Pick<StoredPageData, 'run' | 'damaged'>> {
+  previous: WebUiStoredData['run'],
+): Promise<Pick<WebUiStoredData, 'run' | 'damaged'>> {
   try {
     const earlierRuns = previous?.state.run === name ? previous.earlierRuns : (await readEarlierRuns(store, name)).map(stripRunDetails);
     const { state, entries } = parseJournal(name, (await store.read(getJournalPath(name))) ?? '');
@@ -87,20 +87,20 @@ function stripRunDetails(state: RunState): RunState {
   return { ...state, ...stripped, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
 }
 
-async function addStepProgress(store: StateStore, facts: StoredPageData): Promise<StoredPageData> {
+async function addStepProgress(store: StateStore, facts: WebUiStoredData): Promise<WebUiStoredData> {
   const { run } = facts;
   if (run === undefined || isRunOver(run.state)) return facts;
   return { ...facts, run: { ...run, state: { ...run.state, doing: await readStepProgress(store, run.state.run) } } };
 }
 
 /** Everything that the views need to render a page. */
-export interface PageViewData {
+export interface WebUiViewData {
   readonly nowMs: number;
-  readonly facts: StoredPageData;
+  readonly facts: WebUiStoredData;
   /** Whether the proxroll service is working on a run right now. */
   readonly isServiceActive: boolean;
   /** Data that only root can read. It is missing until the root helper has answered. */
-  readonly rootFacts?: RootOnlyFacts;
+  readonly rootFacts?: WebUiPrivilegedData;
   /** This is set while a requested plan is being made, and after that has failed. */
   readonly planRequest?: PendingPlanRequest;
   readonly rehearsal?: RehearsalStatus;
@@ -110,7 +110,7 @@ export interface PageViewData {
 export interface RehearsalStatus {
   readonly node: string;
   /** The result is missing while the rehearsal is running. */
-  readonly result?: PageActionResult;
+  readonly result?: WebUiActionResult;
 }
 
 export interface PendingPlanRequest {
@@ -121,5 +121,5 @@ export interface PendingPlanRequest {
    */
   readonly isRedacted: boolean;
   /** The reason why no plan could be made. */
-  readonly failed?: Extract<PageActionResult, { refused: string }>;
+  readonly failed?: Extract<WebUiActionResult, { refused: string }>;
 }

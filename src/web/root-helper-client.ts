@@ -3,8 +3,8 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { PendingPlanRequest, RehearsalStatus } from './page-data.ts';
 import type { WebAccount } from './auth/login.ts';
-import { getVisibility } from './auth/permissions.ts';
-import type { RootOnlyFacts, PageActionResult, PageActionRequest } from './page-actions.ts';
+import { getClusterVisibility } from './auth/permissions.ts';
+import type { WebUiPrivilegedData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
 
 const factsTtlMs = 5 * 60_000;
 /**
@@ -15,20 +15,20 @@ const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
   /** Returns the cached facts, if any, and refreshes them in the background when they are stale. */
-  getFacts(ticket: string, from: string): RootOnlyFacts | undefined;
+  getFacts(ticket: string, from: string): WebUiPrivilegedData | undefined;
   /** The plan request that is in progress, or the last one if it failed. */
   readonly planRequest: PendingPlanRequest | undefined;
   readonly rehearsal: RehearsalStatus | undefined;
-  perform(request: PageActionRequest, account: WebAccount): Promise<PageActionResult>;
+  perform(request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult>;
 }
 
 interface RootHelperPorts {
-  readonly sendAction: (request: PageActionRequest) => Promise<PageActionResult>;
+  readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
   readonly clock: Clock;
 }
 
 export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
-  let cached: { readonly askedMs: number; readonly facts?: RootOnlyFacts } | undefined;
+  let cached: { readonly askedMs: number; readonly facts?: WebUiPrivilegedData } | undefined;
   let planRequest: PendingPlanRequest | undefined;
 
   const refresh = async (ticket: string, from: string): Promise<void> => {
@@ -39,10 +39,10 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
   };
 
   /** Planning takes up to a minute on a large cluster, so it continues in the background, and only one request runs at a time. */
-  const requestPlan = async (request: PageActionRequest, account: WebAccount): Promise<PageActionResult> => {
+  const requestPlan = async (request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult> => {
     if (planRequest !== undefined && planRequest.failed === undefined)
       return { refused: `a check for updates is already running (started by ${planRequest.by})`, next: 'wait for it to finish' };
-    const current = { sinceMs: clock.now(), by: account.name, isRedacted: getVisibility(account.permissions) !== 'full' };
+    const current = { sinceMs: clock.now(), by: account.name, isRedacted: getClusterVisibility(account.permissions) !== 'full' };
     planRequest = current;
     const pending = sendAction(request);
     const quickResult = await Promise.race([pending, clock.sleep(quickAnswerTimeoutMs)]);
@@ -59,7 +59,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
   };
 
   let rehearsal: RehearsalStatus | undefined;
-  const rehearse = (request: PageActionRequest, node: string): PageActionResult => {
+  const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {
     if (rehearsal !== undefined && rehearsal.result === undefined)
       return { refused: 'a rehearsal is already running', next: 'wait for it to finish' };
     rehearsal = { node };
@@ -84,7 +84,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       const result = await sendAction(request);
       // The action may have changed the cached facts. Only an account that may audit the whole cluster can reload them. For any other
       // account they are marked as stale, to be reloaded later.
-      if (getVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
+      if (getClusterVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
       else cached &&= { ...cached, askedMs: -Infinity };
       return result;
     },

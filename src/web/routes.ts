@@ -12,32 +12,32 @@ import { buildRunReport } from '../report/run-report/run-report.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
 import { findPlanByDigest, readNewestFullPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
-import type { PageViewer } from './views/buttons.ts';
-import { readChangeMarker, readStoredPageData, type StoredPageData, type PageViewData } from './page-data.ts';
+import type { WebUiUser } from './views/buttons.ts';
+import { readStateStoreFingerprint, readWebUiStoredData, type WebUiStoredData, type WebUiViewData } from './page-data.ts';
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
 import { renderHomeSections, type HomePageSections } from './views/home.ts';
-import { cacheLogins } from './auth/login-cache.ts';
+import { createCachingLoginVerifier } from './auth/login-cache.ts';
 import { verifyLogin, type WebAccount } from './auth/login.ts';
-import { describeRunPhase, renderPartialHome, renderPartialPlan, renderPartialReport } from './views/partial-view.ts';
-import { findMissingPrivileges, formatMissingPrivileges, getVisibility, hasLostVisibility } from './auth/permissions.ts';
+import { describeRunPhase, renderRestrictedHomePage, renderRestrictedPlanView, renderRestrictedRunReport } from './views/partial-view.ts';
+import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, hasLostAuditPrivileges } from './auth/permissions.ts';
 import { renderPlanView } from './views/plan.ts';
-import { securityHeaders, buildHtmlResponse, type PageResponse, type PageRequest } from './http-messages.ts';
-import { cacheClusterResources } from './auth/resource-cache.ts';
+import { securityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest } from './http-messages.ts';
+import { createCachingResourceLoader } from './auth/resource-cache.ts';
 import { createRootHelperClient } from './root-helper-client.ts';
-import { getPlanScope, getRunScope, type PermissionScope } from './auth/scope.ts';
+import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from './auth/scope.ts';
 import { browserScript } from './views/browser-script.ts';
 import { pageStylesheet } from './views/stylesheet.ts';
-import { extractTicket } from './auth/ticket.ts';
-import { parsePageAction, type PageAction, type PageActionResult, type PageActionRequest } from './page-actions.ts';
+import { extractPveTicketFromCookies } from './auth/ticket.ts';
+import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiActionRequest } from './page-actions.ts';
 
-export interface PageDependencies {
+export interface WebUiDependencies {
   readonly store: StateStore;
   readonly http: Http;
   readonly clock: Clock;
   /** The key from which CSRF tokens are derived. Only this process knows it, and it survives restarts. */
   readonly secret: string;
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
-  readonly sendAction: (request: PageActionRequest) => Promise<PageActionResult>;
+  readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
   readonly isServiceActive: () => Promise<boolean>;
   /** Tests replace the address of the Proxmox VE API. */
   readonly api?: string;
@@ -45,10 +45,10 @@ export interface PageDependencies {
 
 /** There is one set of views for accounts that may audit the whole cluster, and one for all others. */
 interface Views {
-  readonly home: (data: PageViewData, viewer: PageViewer) => HomePageSections;
-  readonly plan: (data: PageViewData, viewer: PageViewer) => SafeHtml | Promise<SafeHtml>;
+  readonly home: (data: WebUiViewData, viewer: WebUiUser) => HomePageSections;
+  readonly plan: (data: WebUiViewData, viewer: WebUiUser) => SafeHtml | Promise<SafeHtml>;
   readonly headline: (state: RunState) => string;
-  readonly report: (run: string, data: PageViewData, viewer: PageViewer) => Promise<PageResponse | undefined>;
+  readonly report: (run: string, data: WebUiViewData, viewer: WebUiUser) => Promise<WebUiResponse | undefined>;
 }
 
 /** The live view is rendered at least this often, so that elapsed times keep advancing. */
@@ -59,13 +59,15 @@ const pollIntervalMs = 500;
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
 
-export function createPageHandler(dependencies: PageDependencies): (request: PageRequest) => Promise<PageResponse> {
+export function createWebUiRequestHandler(dependencies: WebUiDependencies): (request: WebUiRequest) => Promise<WebUiResponse> {
   const { store, clock, secret } = dependencies;
-  const listResources = cacheClusterResources(clock, dependencies.sendAction);
-  const getLogin = cacheLogins(clock, (ticket, from) => verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)));
+  const listResources = createCachingResourceLoader(clock, dependencies.sendAction);
+  const getLogin = createCachingLoginVerifier(clock, (ticket, from) =>
+    verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
+  );
   const root = createRootHelperClient(dependencies);
-  let facts: StoredPageData = {};
-  let cachedData: { readonly atMs: number; readonly marker: string; readonly data: Promise<PageViewData> } | undefined;
+  let facts: WebUiStoredData = {};
+  let cachedData: { readonly atMs: number; readonly marker: string; readonly data: Promise<WebUiViewData> } | undefined;
   let cachedMarker: { readonly atMs: number; readonly marker: Promise<string> } | undefined;
   let liveStreams = 0;
 
@@ -76,13 +78,14 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     if (method === 'GET' && path === '/script.js')
       return { status: 200, headers: { ...securityHeaders, 'content-type': 'text/javascript' }, body: browserScript };
     const host = parseHostHeader(request.headers['host']);
-    const ticket = extractTicket(request.headers['cookie']);
+    const ticket = extractPveTicketFromCookies(request.headers['cookie']);
     if (ticket === undefined) return buildHtmlResponse(401, renderAccessDeniedPage('none', host, ''));
     const login = await getLogin(ticket, request.from);
     if (login.kind === 'silent') return buildHtmlResponse(503, renderAccessDeniedPage('silent', host, login.why));
     if (login.kind !== 'person') return buildHtmlResponse(401, renderAccessDeniedPage(login.kind, host, ''));
     const { person } = login;
-    if (getVisibility(person.permissions) === 'none') return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
+    if (getClusterVisibility(person.permissions) === 'none')
+      return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, person);
     const { data, viewer, views } = await openView(person, ticket, request.from);
     if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
@@ -100,18 +103,18 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     account: WebAccount,
     ticket: string,
     from: string,
-  ): Promise<{ data: PageViewData; viewer: PageViewer; views: Views }> {
+  ): Promise<{ data: WebUiViewData; viewer: WebUiUser; views: Views }> {
     const shared = await getViewData();
-    const viewer: PageViewer = {
+    const viewer: WebUiUser = {
       ...account,
       token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
       findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, shared.facts)),
     };
-    if (getVisibility(account.permissions) !== 'full')
+    if (getClusterVisibility(account.permissions) !== 'full')
       return {
         data: { ...shared, ...omitUndefined({ planRequest: root.planRequest }) },
         viewer,
-        views: { home: renderPartialHome, plan: renderPartialPlan, headline: describeRunPhase, report: servePartialReport },
+        views: { home: renderRestrictedHomePage, plan: renderRestrictedPlanView, headline: describeRunPhase, report: servePartialReport },
       };
     return {
       data: {
@@ -124,7 +127,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
   }
 
   /** Returns the current page data. It is cached briefly and shared by all connected browsers. */
-  async function getViewData(): Promise<PageViewData> {
+  async function getViewData(): Promise<WebUiViewData> {
     const marker = await getChangeMarker();
     if (cachedData?.marker === marker && clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2) return cachedData.data;
     const data = loadViewData();
@@ -134,7 +137,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
 
   function getChangeMarker(): Promise<string> {
     if (cachedMarker === undefined || clock.elapsed() - cachedMarker.atMs >= pollIntervalMs / 2)
-      cachedMarker = { atMs: clock.elapsed(), marker: readChangeMarker(store) };
+      cachedMarker = { atMs: clock.elapsed(), marker: readStateStoreFingerprint(store) };
     return cachedMarker.marker;
   }
 
@@ -146,15 +149,15 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     }
   }
 
-  async function loadViewData(): Promise<PageViewData> {
-    facts = await readStoredPageData(store, facts);
+  async function loadViewData(): Promise<WebUiViewData> {
+    facts = await readWebUiStoredData(store, facts);
     const isUnfinished = facts.run !== undefined && !isRunOver(facts.run.state);
     const isServiceActive = isUnfinished && (await dependencies.isServiceActive());
     return { nowMs: clock.now(), facts, isServiceActive };
   }
 
   /** Renders the latest plan and compares it with the approved plan or, if none is approved, with the previous plan. */
-  async function renderLatestPlan(data: PageViewData, viewer: PageViewer): Promise<SafeHtml> {
+  async function renderLatestPlan(data: WebUiViewData, viewer: WebUiUser): Promise<SafeHtml> {
     const {
       facts: { planned, run },
       rootFacts: { approved } = {},
@@ -167,10 +170,10 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     return renderPlanView(data, viewer, isSinceLastRun ? previous : undefined);
   }
 
-  async function handleAction({ headers, body, from }: PageRequest, viewer: PageViewer, ticket: string): Promise<PageResponse> {
+  async function handleAction({ headers, body, from }: WebUiRequest, viewer: WebUiUser, ticket: string): Promise<WebUiResponse> {
     const { token = '', ...fields } = Object.fromEntries(new URLSearchParams(body));
     const passesCsrfCheck = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
-    const action = passesCsrfCheck ? parsePageAction(fields) : undefined;
+    const action = passesCsrfCheck ? parseWebUiAction(fields) : undefined;
     if (action === undefined || action.wish === 'facts' || action.wish === 'resources')
       return buildActionResponse(viewer, 400, {
         refused: 'the request did not come from a form on this page',
@@ -186,7 +189,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     return buildActionResponse(viewer, 'refused' in result ? 409 : 200, result);
   }
 
-  function openLiveStream(ticket: string, from: string, account: WebAccount): PageResponse {
+  function openLiveStream(ticket: string, from: string, account: WebAccount): WebUiResponse {
     if (liveStreams >= maxLiveStreams) {
       const text = markup`<h1>Too many live connections</h1><p>The limit is ${maxLiveStreams}. Reload the page to see the current status.</p>`;
       return buildHtmlResponse(503, renderAccountPage('Too many connections', account, text), { 'retry-after': '60' });
@@ -205,7 +208,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
           while (!disconnected.aborted) {
             const login = await getLogin(ticket, from);
             // The browser reloads on this event, which also removes what the account may no longer see.
-            if (login.kind !== 'person' || hasLostVisibility(permissions, login.person.permissions)) return send('login', '');
+            if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.person.permissions)) return send('login', '');
             ({ permissions } = login.person);
             const { data, viewer, views } = await openView(login.person, ticket, from);
             const parts = Object.entries(views.home(data, viewer)).map(([id, { source }]) => [id, source] as const);
@@ -221,7 +224,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     };
   }
 
-  async function serveFullReport(run: string, { facts: { run: shown } }: PageViewData): Promise<PageResponse | undefined> {
+  async function serveFullReport(run: string, { facts: { run: shown } }: WebUiViewData): Promise<WebUiResponse | undefined> {
     const activeRun = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
     const storedReport = activeRun === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
     const body = storedReport ?? (await renderReportFromJournal(run, activeRun?.earlierRuns ?? []));
@@ -236,11 +239,11 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlierRuns));
   }
 
-  async function servePartialReport(run: string, _data: PageViewData, viewer: PageViewer): Promise<PageResponse | undefined> {
+  async function servePartialReport(run: string, _data: WebUiViewData, viewer: WebUiUser): Promise<WebUiResponse | undefined> {
     const journal = await readJournal(run);
     return journal === undefined
       ? undefined
-      : buildHtmlResponse(200, renderAccountPage(`Run ${run}`, viewer, renderPartialReport(journal.state, viewer)));
+      : buildHtmlResponse(200, renderAccountPage(`Run ${run}`, viewer, renderRestrictedRunReport(journal.state, viewer)));
   }
 
   async function readJournal(run: string): Promise<ReturnType<typeof parseJournal> | undefined> {
@@ -259,12 +262,12 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
  * Returns the scope of an action on the plan or run that the page shows. This is only a first check: the root helper checks the permissions
  * again for the plan or run that the request names.
  */
-function getShownScope(action: PageAction['wish'], { planned, run }: StoredPageData): PermissionScope {
-  if (action === 'start' || action === 'approve') return getPlanScope(planned?.plan);
-  return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunScope(run?.state) : 'cluster';
+function getShownScope(action: WebUiAction['wish'], { planned, run }: WebUiStoredData): PermissionScope {
+  if (action === 'start' || action === 'approve') return getPlanPermissionScope(planned?.plan);
+  return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunPermissionScope(run?.state) : 'cluster';
 }
 
-function renderHomePage(sections: HomePageSections, viewer: PageViewer): string {
+function renderHomePage(sections: HomePageSections, viewer: WebUiUser): string {
   const parts = Object.entries(sections).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
   return renderAccountPage('proxroll', viewer, markup`${parts}`, '/');
 }
@@ -273,11 +276,11 @@ function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtm
   return renderPageLayout({ title, accountName: name, ...omitUndefined({ currentPath }) }, content);
 }
 
-function renderNotFound(viewer: PageViewer): string {
+function renderNotFound(viewer: WebUiUser): string {
   return renderAccountPage('Not found', viewer, markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`);
 }
 
-function buildActionResponse(viewer: PageViewer, status: number, result: PageActionResult): PageResponse {
+function buildActionResponse(viewer: WebUiUser, status: number, result: WebUiActionResult): WebUiResponse {
   const [title, text] =
     'refused' in result
       ? [result.refused, [result.seen, result.next].filter(Boolean).join('; ')]
@@ -305,7 +308,7 @@ function parseHostHeader(header = ''): string {
 }
 
 /** Renders the list of runs, newest first, with links to their reports. */
-function renderRunList({ run }: StoredPageData, headline: Views['headline']): SafeHtml {
+function renderRunList({ run }: WebUiStoredData, headline: Views['headline']): SafeHtml {
   const states = run === undefined ? [] : [run.state, ...[...run.earlierRuns].reverse()];
   if (states.length === 0) return markup`<h1>There has been no run yet</h1>`;
   return markup`<h1>Runs</h1>

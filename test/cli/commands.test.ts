@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CliActions, CliEnvironment, GlobalOptions, RunCommandOutcome } from '../../src/cli/interfaces.ts';
+import type { CliActions, CliEnvironment, GlobalCliOptions, RunCommandOutcome } from '../../src/cli/interfaces.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
@@ -715,7 +715,7 @@ for (const argv of [
   ['config', 'check', '--config', '/my.yaml', '--debug'],
 ])
   test(`global options must count wherever they stand: ${argv.join(' ')}`, async () => {
-    const seen: GlobalOptions[] = [];
+    const seen: GlobalCliOptions[] = [];
     await runFakeCli(argv, {
       environment: {
         readConfig: (globals) => {

@@ -1,11 +1,11 @@
 /** Provides the login check of the page's root process, backed by a fake pvedaemon that needs no network. */
-import type { PageProcessHooks } from '../../src/cli/interfaces.ts';
+import type { WebUiProcessHooks } from '../../src/cli/interfaces.ts';
 import { verifyLogin } from '../../src/web/auth/login.ts';
 import type { Http } from '../../src/ports/http.ts';
 import { answerApi, createTicket, type Acl } from '../web/fake-proxmox-login.ts';
 
 /** Accepts any ticket as belonging to this account. */
-export function createFakePageLogin(name: string, acl: Acl): PageProcessHooks['login'] {
+export function createFakePageLogin(name: string, acl: Acl): WebUiProcessHooks['login'] {
   return async (_ticket, clientAddress, listResources) => {
     const resources = await listResources();
     const guests = 'guests' in resources ? resources.guests : [];

@@ -6,16 +6,16 @@ import { createClusterShell } from '../../src/adapters/shell/cluster-shell.ts';
 import { createBugLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
 import { createLogger } from '../../src/logging/logger.ts';
 import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
-import type { CliActions, CliEnvironment, GlobalOptions } from '../../src/cli/interfaces.ts';
+import type { CliActions, CliEnvironment, GlobalCliOptions } from '../../src/cli/interfaces.ts';
 import type { ExitCode } from '../../src/cli/exit-codes.ts';
 import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { runCli } from '../../src/cli/program.ts';
 import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
-import { formatSecretProblem, buildLoadedReceivers } from '../../src/cli/actions/loaded-receivers.ts';
+import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/loaded-receivers.ts';
 import { tryRenderHtmlReport } from '../../src/cli/actions/report-files.ts';
-import { loadConfig } from '../../src/config/load.ts';
-import { parsePageActionResult, type PageAction, type PageActionResult } from '../../src/web/page-actions.ts';
+import { parseConfigText } from '../../src/config/load.ts';
+import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
 import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
 import type { Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
@@ -25,7 +25,7 @@ import type { NotificationReceiver } from '../../src/model/notifications/receive
 import type { Mailer } from '../../src/ports/mail.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import type { ShellCommand } from '../../src/ports/shell.ts';
-import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
 import { createNotifier } from '../../src/notifications/notifier.ts';
 import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
 import type { Runtime, Stages } from '../../src/engine/runtime.ts';
@@ -123,7 +123,7 @@ export class SimulatedProgram {
   }
 
   static async make(setting: SimulatedProgramOptions): Promise<SimulatedProgram> {
-    const loaded = loadConfig(setting.config, configFile);
+    const loaded = parseConfigText(setting.config, configFile);
     const config = 'config' in loaded ? loaded.config : undefined;
     const none: ResolvedSecrets = { receivers: [], logins: {}, secrets: [], problems: [] };
     const places = setting.places ?? {
@@ -209,14 +209,14 @@ export class SimulatedProgram {
   }
 
   /** Performs a page action as a user with this Proxmox VE ACL, in the way that the root helper's unit would. */
-  async wishes(wish: PageAction, acl: Acl = { '/': administrator }, name = 'anna@pam'): Promise<PageActionResult> {
+  async wishes(wish: WebUiAction, acl: Acl = { '/': administrator }, name = 'anna@pam'): Promise<WebUiActionResult> {
     const page: CliEnvironment['page'] = {
       ...unusedPageHooks,
       readLine: () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish })),
       login: createFakePageLogin(name, acl),
     };
     const { out } = await this.calls(['page', 'act'], undefined, page);
-    return parsePageActionResult(out);
+    return parseWebUiActionResult(out);
   }
 
   /** Simulates systemd's answers about `proxroll.service` and its timer. */
@@ -269,11 +269,15 @@ export class SimulatedProgram {
     let secretsOut = createRedactor([]);
     const telling = () => {
       const post = { http: ports.http, mail: this.#setting.mail ?? noMail };
-      const made = buildLoadedReceivers({ ...this.#read, secrets: this.forgetful ? [] : this.#read.secrets }, post, this.#setting.ownNode);
+      const made = createNotificationReceiverSet(
+        { ...this.#read, secrets: this.forgetful ? [] : this.#read.secrets },
+        post,
+        this.#setting.ownNode,
+      );
       secretsOut = made.redact;
       return made;
     };
-    const connect = (globals: GlobalOptions, config: Config): CliActions => {
+    const connect = (globals: GlobalCliOptions, config: Config): CliActions => {
       const { receivers, logins, redact, deliver, host, problems } = telling();
       const log = createLogger({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
       const { shell: local } = ports;
@@ -285,7 +289,7 @@ export class SimulatedProgram {
         version: '0.1.0',
         onBug: createBugLogger(log),
         stages: this.#setting.stages ?? allStages,
-        buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(receivers, state, peer, waitedMs),
+        buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(receivers, state, peer, waitedMs),
       };
       for (const problem of problems) log.warn(formatSecretProblem(problem));
       const notifies = createNotifier({
@@ -334,7 +338,7 @@ export class SimulatedProgram {
       prompt: () => Promise.resolve(undefined),
       onInterrupt: () => () => undefined,
       readConfig: () => {
-        const loaded = loadConfig(this.#config, configFile);
+        const loaded = parseConfigText(this.#config, configFile);
         secretsOut = createRedactor('config' in loaded && !this.forgetful ? findInlineSecrets(loaded.config) : []);
         return Promise.resolve(loaded);
       },

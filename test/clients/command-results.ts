@@ -1,10 +1,10 @@
 /** Builds command results and hosts by hand, for cases that no recording covers. */
 import assert from 'node:assert/strict';
 import { UnparsableOutputError, type HostShell } from '../../src/clients/core/command.ts';
-import type { Query, OutputOrigin } from '../../src/clients/core/query.ts';
+import type { Query, CommandOutputOrigin } from '../../src/clients/core/query.ts';
 import type { CommandResult, ShellCommand } from '../../src/ports/shell.ts';
 
-export const source: OutputOrigin = { host: 'pve2', command: 'the command' };
+export const source: CommandOutputOrigin = { host: 'pve2', command: 'the command' };
 
 /** Builds a command result, which is successful by default. */
 export function said(stdout: string, more: { readonly exitCode?: number; readonly stderr?: string } = {}): CommandResult {

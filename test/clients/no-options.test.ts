@@ -11,7 +11,7 @@ import { autostartContainersQuery } from '../../src/stages/os-patching/clients/a
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
 import { dnfUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
-import { packageInstallTimesQuery, owningPackagesQuery } from '../../src/clients/apt/dpkg.ts';
+import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
 import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots.ts';
@@ -50,11 +50,11 @@ const at: HostShell = {
 
 /** Lists each function that builds a command from strings, with one call for each argument under test. */
 const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
-  partialDownloadSizeQuery: [(word) => aptSimulation.partialDownloadSizeQuery([word])],
+  partialUpgradeDownloadSizeQuery: [(word) => aptSimulation.partialUpgradeDownloadSizeQuery([word])],
   partialUpgradeSimulationQuery: [(word) => aptSimulation.partialUpgradeSimulationQuery([word])],
   removalSimulationQuery: [(word) => aptSimulation.removalSimulationQuery(['bash', word])],
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
-  owningPackagesQuery: [(word) => owningPackagesQuery([word])],
+  packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
   withAptStatusOutput: [],
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
@@ -72,7 +72,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   readKernelCommandLine: [],
   buildKexecLoadCommand: [(word) => quickBoot.buildKexecLoadCommand(word, 'root=x', '0')],
   setHaSchedulerOptions: [(word) => setHaSchedulerOptions(at, word)],
-  datastoreOperationsQuery: [datastores.datastoreOperationsQuery],
+  pbsActiveOperationCountQuery: [datastores.pbsActiveOperationCountQuery],
   takeDatastoreOfflineCommand: [
     (word) => datastores.takeDatastoreOfflineCommand(word, 'x'),
     (word) => datastores.takeDatastoreOfflineCommand('x', word),
@@ -85,8 +85,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   removeFileCommand: [exporters.removeFileCommand],
   replaceFileOnHost: [(word) => exporters.replaceFileOnHost(at, word, '')],
   exporterMetricsQuery: [(word) => exporters.exporterMetricsQuery('node', word, 9100)],
-  writeGuardNotifications: [(word) => guard.writeGuardNotifications(at, word, '')],
-  removeGuardNotifications: [(word) => guard.removeGuardNotifications(at, word)],
+  writeRebootGuardNotifications: [(word) => guard.writeRebootGuardNotifications(at, word, '')],
+  removeRebootGuardNotifications: [(word) => guard.removeRebootGuardNotifications(at, word)],
   startRebootGuard: ['run', 'node'].map(
     (key) => (word) => guard.startRebootGuard(at, { run: 'x', node: 'x', afterS: 1, haMaintenance: true, noout: true, [key]: word }),
   ),
@@ -135,13 +135,13 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 const wordless = new Set([
   'diskSpaceQuery',
   'guestAgentSettingQuery',
-  ...['grubVariableQuery', 'readDkms', 'readKernels'],
+  ...['grubEnvVariableQuery', 'readDkms', 'runKernelQueries'],
   ...[
     'osdOkToStopQuery',
     'writeLockHolder',
     'writeHoldFile',
     'removeHoldFile',
-    'signingRequestQuery',
+    'decodeCsrQuery',
     'inspectSigningRequest',
     'processCommandLineQuery',
     'guestSnapshotsQuery',
@@ -163,7 +163,14 @@ const wordless = new Set([
     'guestAgentPingQuery',
     'guestUnlockCommand',
   ],
-  ...['readClusterTasks', 'readHaState', 'readHaStateFromApi', 'readPackageState', 'readClusterResources', 'getResourcesWithApiFallback'],
+  ...[
+    'readClusterTasks',
+    'readHaState',
+    'readHaStateFromApi',
+    'readPackageState',
+    'readClusterResources',
+    'getClusterResourcesWithApiFallback',
+  ],
 ]);
 
 /** These functions take only paths and names from the administrator's configuration, never from a machine's output. */
@@ -176,7 +183,7 @@ const configured = new Set([
     'savePreviousKeyPair',
     'saveNextCertificate',
     'privateKeyQuery',
-    'nextPublicKeyQuery',
+    'pendingPublicKeyQuery',
     'unusedKeyFilesQuery',
     'createKeyAndSigningRequest',
     'restorePreviousKeyPair',
@@ -189,7 +196,7 @@ const makers = new Set([
   ...[
     'readOnlyCommand',
     'mutatingCommand',
-    'runOrThrow',
+    'runCommandOrThrow',
     'runQuery',
     'runQueryList',
     'runQueries',

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { configuredRepositoriesQuery, heldPackagesQuery, fetchedRepositoriesQuery } from '../../src/clients/apt/apt-get.ts';
-import { downloadSizeQuery, upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';
+import { upgradeDownloadSizeQuery, upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';
 import { CommandFailedError, readOnlyCommand } from '../../src/clients/core/command.ts';
-import { statusBroadcastQuery } from '../../src/clients/proxmox/cluster/status-broadcast.ts';
+import { pvestatdStatusQuery } from '../../src/clients/proxmox/cluster/status-broadcast.ts';
 import { clusterResourcesQuery } from '../../src/clients/proxmox/cluster/cluster-resources.ts';
 import { pmxcfsVersionQuery } from '../../src/stages/pve/clients/tasks.ts';
 import { dpkgAuditQuery } from '../../src/clients/apt/dpkg.ts';
@@ -30,7 +30,7 @@ const accepted = textQuery(clusterMembersQuery.command, (text) => text);
 const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = [
   [/^cat \/etc\/pve\/\.members$/, clusterMembersQuery],
   [/^cat \/etc\/pve\/\.vmlist$/, guestLocationsQuery],
-  [/^cat \/etc\/pve\/\.rrd$/, statusBroadcastQuery],
+  [/^cat \/etc\/pve\/\.rrd$/, pvestatdStatusQuery],
   [/^cat \/etc\/pve\/\.version$/, pmxcfsVersionQuery],
   [/^(corosync-quorumtool( -s)?|pvecm status)$/, quorumQuery],
   [/^pvesh get \/cluster\/resources /, clusterResourcesQuery],
@@ -49,13 +49,13 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^pveversion$/, pveVersionQuery],
   [/^ha-manager crm-command node-maintenance /, accepted],
   [/^apt-get -s dist-upgrade$/, upgradeSimulationQuery],
-  [/^apt-get --print-uris /, downloadSizeQuery],
+  [/^apt-get --print-uris /, upgradeDownloadSizeQuery],
   [/^apt-get indextargets --no-release-info /, configuredRepositoriesQuery],
   [/^apt-get indextargets --format /, fetchedRepositoriesQuery],
   [/^apt-mark showhold$/, heldPackagesQuery],
   [/^dpkg --audit$/, dpkgAuditQuery],
   [/^df /, host.nodeFileSystemsQuery],
-  [/^cat \/proc\/meminfo$/, host.memoryQuery],
+  [/^cat \/proc\/meminfo$/, host.hostMemoryQuery],
   [/^cat \/etc\/os-release$/, host.osCodenameQuery],
   [/^cat \/proc\/uptime$/, host.uptimeQuery],
   [/^date /, host.hostTimeQuery],

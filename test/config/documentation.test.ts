@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { docGenerators } from '../../docs/generate.ts';
 import { readRepositoryFile } from '../../docs/existing-files.ts';
 import { listConfigKeys, listAllowedConfigKeys } from '../../src/config/schema-keys.ts';
-import { loadConfig } from '../../src/config/load.ts';
+import { parseConfigText } from '../../src/config/load.ts';
 import { receiverSchema } from '../../src/config/sections/receivers.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { notificationKinds, webhookPlaceholders } from '../../src/model/notifications/message.ts';
@@ -23,14 +23,14 @@ test('every key must be described', () => {
 });
 
 test('the shipped example must be accepted as it is, and mean the defaults', () => {
-  assert.deepEqual(omitLoadedConfigSource(loadConfig(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml')), {
+  assert.deepEqual(omitLoadedConfigSource(parseConfigText(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml')), {
     config: configSchema.parse({}),
   });
 });
 
 test('the shipped example with every key switched on must mean the defaults too', () => {
   const keys = readRepositoryFile('etc/config.yaml').replaceAll(/^#( {2})?([a-z_]+:)/gm, '$1$2');
-  assert.deepEqual(omitLoadedConfigSource(loadConfig(keys, 'etc/config.yaml')), { config: configSchema.parse({}) });
+  assert.deepEqual(omitLoadedConfigSource(parseConfigText(keys, 'etc/config.yaml')), { config: configSchema.parse({}) });
   assert.equal(keys.match(/^ *[a-z_]+:/gm)?.length, listConfigKeys().length);
 });
 

@@ -4,12 +4,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { configValueNotations } from '../../docs/value-notations.ts';
 import { configValueExamples } from '../../src/config/parsing/schema-problems.ts';
-import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
+import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { omitConfigSource } from './without-source.ts';
 
 function meaning(text: string): unknown {
-  const loaded = loadConfig(text, 'c');
+  const loaded = parseConfigText(text, 'c');
   return 'config' in loaded
     ? omitConfigSource(loaded.config)
     : assert.fail(`${text}\n${loaded.problems.map(formatConfigProblem).join('\n')}`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../src/config/load.ts';
+import { parseConfigText } from '../../src/config/load.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import { listChangedSettings, formatConfigAsYaml, summarizeConfig } from '../../src/config/format.ts';
 import { formatChangedSettings } from '../../src/report/status/results.ts';
@@ -40,7 +40,7 @@ test('a long config must stay a few lines, and say where the rest is', () => {
 });
 
 function configOf(text: string): Config {
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   return 'config' in loaded ? omitConfigSource(loaded.config) : assert.fail(JSON.stringify(loaded.problems));
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatConfigProblem, loadConfig, loadConfigFile } from '../../src/config/load.ts';
+import { formatConfigProblem, parseConfigText, loadConfigFile } from '../../src/config/load.ts';
 import { formatConfigKeyWithLocation, defaultConfigFile } from '../../src/config/source.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { gib } from '../../src/model/text/format.ts';
@@ -10,7 +10,7 @@ import { config, guest, clusterState } from '../builders.ts';
 import { omitLoadedConfigSource } from './without-source.ts';
 
 function problems(text: string): readonly string[] {
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   return 'problems' in loaded ? loaded.problems.map(formatConfigProblem) : [];
 }
 
@@ -328,7 +328,7 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
 ];
 for (const [what, text, wanted] of accepted)
   test(`${what} must be accepted`, () =>
-    assert.deepEqual(omitLoadedConfigSource(loadConfig(text, '/c.yaml')), { config: { ...configSchema.parse({}), ...wanted } }));
+    assert.deepEqual(omitLoadedConfigSource(parseConfigText(text, '/c.yaml')), { config: { ...configSchema.parse({}), ...wanted } }));
 
 function failing(code: string): () => Promise<string> {
   return () => Promise.reject(Object.assign(new Error(`${code}: something`), { code }));
@@ -352,7 +352,7 @@ for (const [file, code, text] of unreadable)
   });
 
 test('where a key stands in its file is known, also of a list entry and of what is not in the file', () => {
-  const loaded = loadConfig('excluded_nodes:\n  - pve1\n  - pve9\nguests:\n  by_vmid:\n    999: block\n', '/c.yaml');
+  const loaded = parseConfigText('excluded_nodes:\n  - pve1\n  - pve9\nguests:\n  by_vmid:\n    999: block\n', '/c.yaml');
   assert.ok('config' in loaded);
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['excluded_nodes', '1']), 'excluded_nodes.1 (/c.yaml:3)');
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'by_vmid', '999']), 'guests.by_vmid.999 (/c.yaml:6)');
@@ -362,7 +362,7 @@ test('where a key stands in its file is known, also of a list entry and of what 
 
 test('a policy for nobody, a node that is none and an impossible reserve are told with their lines', () => {
   const text = 'excluded_nodes: [pve9]\nlimits:\n  memory_reserve_percent: 90\nguests:\n  by_vmid:\n    999: block\n';
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   assert.ok('config' in loaded);
   const seen = clusterState({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
   const said = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
@@ -377,7 +377,7 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
 });
 
 test('tags that contradict each other are told with both lines', () => {
-  const loaded = loadConfig('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
+  const loaded = parseConfigText('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
   assert.ok('config' in loaded);
   const said = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(

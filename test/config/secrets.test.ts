@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSecretCommand } from '../../src/adapters/process/secret-command.ts';
-import { loadConfig } from '../../src/config/load.ts';
+import { parseConfigText } from '../../src/config/load.ts';
 import { readSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { notificationKinds } from '../../src/model/notifications/message.ts';
@@ -28,7 +28,7 @@ function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretSou
 }
 
 function read(yaml: string, setting: Setting = {}) {
-  const loaded = loadConfig(`receivers:\n${yaml}`, 'config.yaml');
+  const loaded = parseConfigText(`receivers:\n${yaml}`, 'config.yaml');
   assert.ok('config' in loaded, JSON.stringify(loaded));
   return readSecrets(loaded.config, places(setting));
 }
@@ -149,7 +149,7 @@ test('every form in which a secret may be repeated must be known to the redactor
 });
 
 test('a secret that stands in the config itself must be refused and not be repeated', () => {
-  const loaded = loadConfig(
+  const loaded = parseConfigText(
     `receivers:
   a: { kind: mail, to: [x@y.example], smtp: { host: h, user: u, password: hunter2 } }
   b: { kind: discord, url: "https://discord.example/hunter2" }
@@ -183,7 +183,7 @@ const mistyped: readonly [yaml: string, what: RegExp][] = [
 ];
 for (const [yaml, what] of mistyped)
   test(`a mistake must be told in words that help: ${yaml}`, () => {
-    const loaded = loadConfig(`receivers:\n  ${yaml}`, 'config.yaml');
+    const loaded = parseConfigText(`receivers:\n  ${yaml}`, 'config.yaml');
     assert.ok('problems' in loaded);
     assert.match(loaded.problems.map((problem) => problem.what).join('\n'), what);
   });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../src/config/load.ts';
+import { parseConfigText } from '../../src/config/load.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import { findConfigKeyPosition, formatConfigKeyWithLocation, isSetInConfigFile } from '../../src/config/source.ts';
 
 function load(text: string): Config {
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   assert.ok('config' in loaded);
   return loaded.config;
 }

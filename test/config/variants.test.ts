@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isScalar, LineCounter, parse, parseDocument, stringify, visit } from 'yaml';
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
-import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
+import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { decodeTextFile } from '../../src/model/text/encoding.ts';
 import { omitConfigSource } from './without-source.ts';
 
@@ -12,7 +12,7 @@ const household = readFileSync(new URL('../../etc/household.yaml', import.meta.u
 const seeds = Array.from({ length: 25 }, (_, index) => index + 1);
 
 function meaning(text: string): unknown {
-  const loaded = loadConfig(text, 'c');
+  const loaded = parseConfigText(text, 'c');
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
@@ -75,7 +75,7 @@ test('a mistyped key must be reported at its line, with the right one', () => {
     const { from, key, line } = random.pick(keysIn(household));
     const typed = random.pick(slips)(key, random.int(key.length - 1));
     if (typed === key) continue;
-    const loaded = loadConfig(household.slice(0, from) + typed + household.slice(from + key.length), 'c');
+    const loaded = parseConfigText(household.slice(0, from) + typed + household.slice(from + key.length), 'c');
     const problems = 'problems' in loaded ? loaded.problems : [];
     assert.ok(
       problems.some((problem) => problem.line === line && problem.what.includes(key)),

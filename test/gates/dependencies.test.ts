@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  getDependencyDepth,
-  identifyGuest,
-  identifyNode,
+  getStorageDependencyDepth,
+  guestToMachineIdentity,
+  nodeToMachineIdentity,
   listRequiredStorages,
   listServedStorages,
   listStorageConsumers,
@@ -12,16 +12,20 @@ import {
 } from '../../src/gates/dependencies.ts';
 import type { GuestFacts, GuestVolume } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
-import type { Membership, QdeviceFacts } from '../../src/model/cluster/cluster-state.ts';
+import type { ClusterMembership, QdeviceFacts } from '../../src/model/cluster/cluster-state.ts';
 import { guest, quorum, volume } from '../builders.ts';
 
 const withVolumes = (vmid: number, ...volumes: readonly GuestVolume[]): GuestFacts => guest(vmid, { configFacts: { volumes } });
 const bindMount = (path: string): GuestVolume => ({ key: 'mp0', volume: path, use: 'bind-mount', declaredShared: false });
 
 test('identifies nodes and guests', () => {
-  assert.deepEqual(identifyNode({ name: 'pve1', address: '192.0.2.11' }), { name: 'pve1', node: 'pve1', addresses: ['192.0.2.11'] });
-  assert.deepEqual(identifyNode({ name: 'pve1' }), { name: 'pve1', node: 'pve1', addresses: [] });
-  assert.deepEqual(identifyGuest({ name: 'nas', vmid: 110 }), { name: 'nas', vmid: 110, addresses: [] });
+  assert.deepEqual(nodeToMachineIdentity({ name: 'pve1', address: '192.0.2.11' }), {
+    name: 'pve1',
+    node: 'pve1',
+    addresses: ['192.0.2.11'],
+  });
+  assert.deepEqual(nodeToMachineIdentity({ name: 'pve1' }), { name: 'pve1', node: 'pve1', addresses: [] });
+  assert.deepEqual(guestToMachineIdentity({ name: 'nas', vmid: 110 }), { name: 'nas', vmid: 110, addresses: [] });
 });
 
 for (const [host, name, expected] of [
@@ -104,15 +108,15 @@ test('depth follows chains of storage and ends at a cycle', () => {
   const web = withVolumes(101, volume('scsi0', 'lun'), volume('scsi1', 'tank'));
   const all = [web, san, nas];
   assert.deepEqual(
-    all.map((one) => getDependencyDepth(one, all, cluster)),
+    all.map((one) => getStorageDependencyDepth(one, all, cluster)),
     [2, 1, 0],
   );
   const circular = { ...withVolumes(110, volume('scsi0', 'lun')), name: 'nas' };
-  assert.equal(getDependencyDepth(circular, [circular, san], cluster), 1);
+  assert.equal(getStorageDependencyDepth(circular, [circular, san], cluster), 1);
 });
 
 test('recognises the quorum device by its address or its VMID', () => {
-  const withDevice = (qdevice: QdeviceFacts): { membership: Membership } => ({
+  const withDevice = (qdevice: QdeviceFacts): { membership: ClusterMembership } => ({
     membership: { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], qdevice)) },
   });
   const device = { kind: 'configured', votes: 1, trusted: true, seen: '', host: '192.0.2.9' } as const;

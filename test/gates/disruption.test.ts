@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assessDisruption, type Dependency, type DisruptionVerdict } from '../../src/gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency, type DisruptionVerdict } from '../../src/gates/disruption.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const proceed = { kind: 'proceed' } as const;
 const peer = (address: string, answers: boolean) => ({ address, answers });
 
-const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[] = [
+const cases: readonly (readonly [title: string, MachineDependency, DisruptionVerdict])[] = [
   ['allows a storage server that nobody uses', { kind: 'storage', consumers: [] }, proceed],
   [
     'refuses a storage server with running consumers',
@@ -58,12 +58,12 @@ const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[
 ];
 
 for (const [title, dependency, expected] of cases)
-  test(title, () => assert.deepEqual(assessDisruption([knownValue(dependency)]), expected));
+  test(title, () => assert.deepEqual(assessMachineDowntime([knownValue(dependency)]), expected));
 
-test('allows a machine that provides nothing', () => assert.deepEqual(assessDisruption([]), proceed));
+test('allows a machine that provides nothing', () => assert.deepEqual(assessMachineDowntime([]), proceed));
 
 test('does not proceed while a dependency is unknown', () => {
-  assert.deepEqual(assessDisruption([unknownValue('no answer')]), {
+  assert.deepEqual(assessMachineDowntime([unknownValue('no answer')]), {
     kind: 'wait',
     why: 'cannot determine what depends on it: no answer',
     fix: 'resolve that error',
@@ -72,7 +72,7 @@ test('does not proceed while a dependency is unknown', () => {
 
 test('names every objection, and refuses if one of them is lasting', () => {
   assert.deepEqual(
-    assessDisruption([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
+    assessMachineDowntime([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
     {
       kind: 'refuse',
       why: 'its backup server is running 1 task; it serves the disks of vm 101',

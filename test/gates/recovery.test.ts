@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assessRecovery, isIncomplete, isUnrelatedStorageOutage, listOutages, type ProbeResult } from '../../src/gates/recovery.ts';
+import {
+  assessRecovery,
+  hasRunFailuresOrHealthProblems,
+  isUnrelatedStorageOutage,
+  listDownNodesAndGuests,
+  type ProbeResult,
+} from '../../src/gates/recovery.ts';
 import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
@@ -59,23 +65,26 @@ test('lists silent nodes, stopped guests and unknown guests as outages, each onc
     { kind: 'guest-moved', ...loanOn(103), to: 'pve2' },
   ];
   const elsewhere = [{ ...found(101), stopped: true }, found(103), { ...found(104), stopped: true }] as const;
-  assert.deepEqual(listOutages({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, loans), [
-    { subject: 'pve3', problem: 'it does not answer' },
-    { subject: 'vm 101', problem: 'it is down or going down' },
-    { subject: 'vm 102', problem: 'it is down or going down' },
-    { subject: 'vm 104', problem: 'it is down or going down' },
-    { subject: 'cluster', problem: 'some guests could not be checked' },
-  ]);
+  assert.deepEqual(
+    listDownNodesAndGuests({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, loans),
+    [
+      { subject: 'pve3', problem: 'it does not answer' },
+      { subject: 'vm 101', problem: 'it is down or going down' },
+      { subject: 'vm 102', problem: 'it is down or going down' },
+      { subject: 'vm 104', problem: 'it is down or going down' },
+      { subject: 'cluster', problem: 'some guests could not be checked' },
+    ],
+  );
 });
 
 test('a guest that runs on another node is no outage', () => {
-  assert.deepEqual(listOutages({ elsewhere: [found(103)], oldQemu: [] }, []), []);
-  assert.deepEqual(listOutages(undefined, []), []);
+  assert.deepEqual(listDownNodesAndGuests({ elsewhere: [found(103)], oldQemu: [] }, []), []);
+  assert.deepEqual(listDownNodesAndGuests(undefined, []), []);
 });
 
 test('a run is incomplete if a machine failed or something is unhealthy at its end', () => {
-  assert.equal(isIncomplete({ nodesDone: [{}] }), false);
-  assert.equal(isIncomplete({ nodesDone: [{}], unhealthy: [] }), false);
-  assert.equal(isIncomplete({ nodesDone: [{}, { failed: true }] }), true);
-  assert.equal(isIncomplete({ nodesDone: [{}], unhealthy: [{ subject: 'pve3', problem: 'it does not answer' }] }), true);
+  assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}] }), false);
+  assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}], unhealthy: [] }), false);
+  assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}, { failed: true }] }), true);
+  assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}], unhealthy: [{ subject: 'pve3', problem: 'it does not answer' }] }), true);
 });

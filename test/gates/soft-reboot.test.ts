@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSoftRebootObstacle, type SoftRebootInput } from '../../src/gates/soft-reboot.ts';
 import type { BlockDevice } from '../../src/model/cluster/boot.ts';
-import type { FastRestartFacts } from '../../src/model/cluster/node.ts';
+import type { FastRebootFacts } from '../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const device = (name: string, type = 'lvm', holdsRoot = false): BlockDevice => ({ name, type, holdsRoot });
@@ -15,7 +15,7 @@ const installerLayout = [
   device('pve-data-tpool'),
 ];
 
-const unchecked: FastRestartFacts = {
+const unchecked: FastRebootFacts = {
   isCounted: knownValue(true),
   watchdogStays: knownValue(false),
   newNetwork: knownValue(false),
@@ -34,10 +34,10 @@ const baseFacts = {
 };
 
 type Change = Partial<SoftRebootInput>;
-const host = (more: Partial<SoftRebootInput['facts']>, setUp: Partial<FastRestartFacts> = {}) => ({
+const host = (more: Partial<SoftRebootInput['facts']>, setUp: Partial<FastRebootFacts> = {}) => ({
   facts: { ...baseFacts, fastRestarts: { ...unchecked, blockDevices: knownValue(installerLayout), ...setUp }, ...more },
 });
-const setUp = (more: Partial<FastRestartFacts>): Change => host({}, more);
+const setUp = (more: Partial<FastRebootFacts>): Change => host({}, more);
 const devices = (...all: readonly BlockDevice[]) => setUp({ blockDevices: knownValue(all) });
 const timeout = unknownValue('timeout');
 

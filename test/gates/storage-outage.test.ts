@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { forecastStorageOutages, listRemoteConsumersToStop, type StorageConsumerOutcome } from '../../src/gates/storage-outage.ts';
+import { forecastStorageOutages, listRemoteStorageConsumersToStop, type StorageConsumerOutcome } from '../../src/gates/storage-outage.ts';
 import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
@@ -91,7 +91,7 @@ test('the quorum device on another node is never taken down with the storage', (
 
 test('lists only the consumers on other nodes that may be shut down', () => {
   const seen = cluster([consumer(101, 'pve1'), consumer(102, 'pve2'), consumer(103, 'pve3'), nas()]);
-  const stopped = listRemoteConsumersToStop(pve2, seen, policies({ 110: 'shutdown', 101: 'shutdown', 102: 'shutdown' }));
+  const stopped = listRemoteStorageConsumersToStop(pve2, seen, policies({ 110: 'shutdown', 101: 'shutdown', 102: 'shutdown' }));
   assert.deepEqual(
     stopped.map(({ vmid }) => vmid),
     [101],

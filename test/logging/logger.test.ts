@@ -3,7 +3,7 @@ import { fstatSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { createCommandLogger } from '../../src/logging/debug-log.ts';
-import { isConnectedToJournal } from '../../src/logging/journald.ts';
+import { isConnectedToJournald } from '../../src/logging/journald.ts';
 import { createLogger, type Logger, type LoggerOptions } from '../../src/logging/logger.ts';
 import { createRedactor } from '../../src/model/text/redact.ts';
 
@@ -98,8 +98,8 @@ test('a secret that is part of another does not lay the rest open', () => {
 
 test('output is the journal only when the descriptor is the one systemd named', () => {
   const { dev, ino } = fstatSync(1, { bigint: true });
-  assert.equal(isConnectedToJournal(`${dev}:${ino}`, 1), true);
+  assert.equal(isConnectedToJournald(`${dev}:${ino}`, 1), true);
   const other = openSync(new URL(import.meta.url), 'r');
-  assert.equal(isConnectedToJournal(`${dev}:${ino}`, other), false);
-  assert.equal(isConnectedToJournal(undefined, 1), false);
+  assert.equal(isConnectedToJournald(`${dev}:${ino}`, other), false);
+  assert.equal(isConnectedToJournald(undefined, 1), false);
 });

@@ -7,9 +7,9 @@ import { allStages } from '../../src/stages/index.ts';
 import {
   forecastNextRun,
   buildMetrics,
-  recordFixPublicationTime,
-  addRunToHistory,
-  addClusterStateToHistory,
+  recordSecurityFixPublicationTime,
+  addRunToMetricsHistory,
+  addClusterStateToMetricsHistory,
 } from '../../src/metrics/collect.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { node, clusterState } from '../builders.ts';
@@ -34,7 +34,11 @@ const seen = clusterState({
 
 test('a finished run must be told with its result, what it moved and whom it interrupted', async () => {
   const lines = await linesOf(
-    buildMetrics(addRunToHistory(empty, toRunState(untilFinished)), { version: '1', lastRun: toRunState(untilFinished), carried: false }),
+    buildMetrics(addRunToMetricsHistory(empty, toRunState(untilFinished)), {
+      version: '1',
+      lastRun: toRunState(untilFinished),
+      carried: false,
+    }),
   );
   for (const line of [
     `proxroll_last_success_timestamp_seconds{cluster="homelab"} ${at(403) / 1000}`,
@@ -52,7 +56,11 @@ test('a finished run must be told with its result, what it moved and whom it int
 
 test('a run that waits must be told with since when and what is on loan, and be no success', async () => {
   const lines = await linesOf(
-    buildMetrics(addRunToHistory(empty, toRunState(untilPaused)), { version: '1', lastRun: toRunState(untilPaused), carried: false }),
+    buildMetrics(addRunToMetricsHistory(empty, toRunState(untilPaused)), {
+      version: '1',
+      lastRun: toRunState(untilPaused),
+      carried: false,
+    }),
   );
   assert.ok(lines.includes('proxroll_run_paused{cluster="homelab"} 1'));
   assert.ok(lines.includes(`proxroll_run_paused_timestamp_seconds{cluster="homelab"} ${at(1520) / 1000}`));
@@ -67,7 +75,7 @@ test('a run in which a machine failed must be neither finished nor a success', a
     { type: 'node.done', node: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
   ];
   const state = toRunState([...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)]);
-  const lines = await linesOf(buildMetrics(addRunToHistory(empty, state), { version: '1', lastRun: state, carried: false }));
+  const lines = await linesOf(buildMetrics(addRunToMetricsHistory(empty, state), { version: '1', lastRun: state, carried: false }));
   assert.ok(lines.includes('proxroll_last_run_result{result="incomplete",cluster="homelab"} 1'));
   assert.ok(lines.includes('proxroll_last_run_result{result="finished",cluster="homelab"} 0'));
   assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
@@ -79,7 +87,7 @@ test('a run that had to skip a node must be no success', () => {
     { type: 'node.done', node: 'pve3', packages: 0, rebooted: false, givenUp: true, left: ['vm 101 stays'] },
   ];
   const state = toRunState([...untilFinished.slice(0, -1), skipped, ...untilFinished.slice(-1)]);
-  assert.equal(addRunToHistory(empty, state).lastSuccessMs, undefined);
+  assert.equal(addRunToMetricsHistory(empty, state).lastSuccessMs, undefined);
 });
 
 const due = clusterState({
@@ -133,7 +141,7 @@ for (const [carried, failedRun, result] of carriers)
   });
 
 test('what each node waits for must be told, and nothing of a node that does not answer', async () => {
-  const lines = await linesOf(buildMetrics(addClusterStateToHistory(empty, seen), { version: '1', snapshot: seen, carried: false }));
+  const lines = await linesOf(buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', snapshot: seen, carried: false }));
   const of = (node: string): readonly string[] =>
     lines.flatMap((line) => (line.includes(`node="${node}"`) ? [line.replace(/node="\w+",|,?cluster="\w+"/g, '')] : []));
   assert.deepEqual(of('pve1'), [
@@ -151,29 +159,29 @@ test('what each node waits for must be told, and nothing of a node that does not
 });
 
 test('since when something has been so must last over looks, over silence, and end with it', () => {
-  const due = addClusterStateToHistory(empty, seen);
+  const due = addClusterStateToMetricsHistory(empty, seen);
   const silent = clusterState({
     takenAtMs: at(600),
     nodes: [node('pve1', { facts: { rebootRequired: unknownValue('no answer'), pending: unknownValue('no answer') } })],
   });
-  const again = addClusterStateToHistory(addClusterStateToHistory(due, silent), { ...seen, takenAtMs: at(700) });
+  const again = addClusterStateToMetricsHistory(addClusterStateToMetricsHistory(due, silent), { ...seen, takenAtMs: at(700) });
   assert.equal(again.nodes['pve1']?.rebootDueSinceMs, at(500));
   const well = clusterState({ takenAtMs: at(800), nodes: [node('pve1', { facts: {} })] });
-  assert.equal(addClusterStateToHistory(again, well).nodes['pve1']?.rebootDueSinceMs, undefined);
+  assert.equal(addClusterStateToMetricsHistory(again, well).nodes['pve1']?.rebootDueSinceMs, undefined);
 });
 
 test('exposure must run from the publication of the oldest fix until the node ran with it, and wait for a reboot that was left', () => {
-  const published = recordFixPublicationTime(recordFixPublicationTime(empty, 'pve2', at(-3600)), 'pve1', at(-3600));
-  const after = addRunToHistory(published, toRunState(untilFinished));
+  const published = recordSecurityFixPublicationTime(recordSecurityFixPublicationTime(empty, 'pve2', at(-3600)), 'pve1', at(-3600));
+  const after = addRunToMetricsHistory(published, toRunState(untilFinished));
   assert.equal(after.nodes['pve2']?.exposureMs, 4_000_000);
   assert.equal(after.nodes['pve1']?.exposureMs, undefined);
   // The same journal read again, by another process, changes nothing.
-  assert.deepEqual(addRunToHistory(after, toRunState(untilFinished)), after);
+  assert.deepEqual(addRunToMetricsHistory(after, toRunState(untilFinished)), after);
 });
 
 test('an older run that is read again must not undo a newer one', () => {
   const newer: MetricsHistory = { lastSuccessMs: at(9999), nodes: { pve2: { patchedAtMs: at(9999), exposureMs: 5 } } };
-  const { lastSuccessMs, nodes } = addRunToHistory(newer, toRunState(untilFinished));
+  const { lastSuccessMs, nodes } = addRunToMetricsHistory(newer, toRunState(untilFinished));
   assert.deepEqual([lastSuccessMs, nodes['pve2']], [at(9999), { patchedAtMs: at(9999), exposureMs: 5 }]);
 });
 
@@ -189,8 +197,8 @@ test('names of nodes and clusters must be escaped', async () => {
 });
 
 test('promtool must have nothing against the figures', { skip: missing('promtool') }, async () => {
-  const remembered = addRunToHistory(
-    addClusterStateToHistory(recordFixPublicationTime({ ...empty, refusedAtMs: at(1) }, 'pve2', at(-9)), seen),
+  const remembered = addRunToMetricsHistory(
+    addClusterStateToMetricsHistory(recordSecurityFixPublicationTime({ ...empty, refusedAtMs: at(1) }, 'pve2', at(-9)), seen),
     toRunState(untilPaused),
   );
   const text = await formatPrometheusMetrics(

@@ -1,6 +1,6 @@
 /** The messages of a run, for the tests of everything that sends them. */
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
-import { buildEventMessage } from '../../src/notifications/run-messages.ts';
+import { buildJournalEventNotification } from '../../src/notifications/run-messages.ts';
 import { replayJournalEntries } from '../../src/engine/journal/run-state.ts';
 import { toJournalEntries, type TimedEvent } from '../report/run-fixtures.ts';
 
@@ -9,6 +9,6 @@ export function buildMessages(told: readonly TimedEvent[]): readonly Notificatio
   const entries = toJournalEntries(told);
   return entries.flatMap((entry, index) => {
     const state = replayJournalEntries(entries.slice(0, index + 1));
-    return state === undefined ? [] : (buildEventMessage(entry, state) ?? []);
+    return state === undefined ? [] : (buildJournalEventNotification(entry, state) ?? []);
   });
 }

@@ -5,7 +5,7 @@ import { buildNtfyRequest } from '../../src/clients/notifications/ntfy.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { formatPlainTextBody, formatNotificationSubject } from '../../src/model/notifications/message.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
-import { buildRunBlockedMessage, buildNodeDownMessage } from '../../src/notifications/run-messages.ts';
+import { buildRunBlockedNotification, buildNodeDownNotification } from '../../src/notifications/run-messages.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { buildMessages } from './message-fixtures.ts';
@@ -211,7 +211,7 @@ test('a plan without anything to do must be told at its end only', () => {
 
 test('what keeps a run from starting must be told with every reason', () => {
   const finding = { check: 'quorum', subject: 'cluster', what: 'no quorum', seen: '1 of 3', next: 'bring pve3 back' } as const;
-  const message = buildRunBlockedMessage({ cluster: 'homelab', host: 'pve1' }, 0, [
+  const message = buildRunBlockedNotification({ cluster: 'homelab', host: 'pve1' }, 0, [
     { ...finding, severity: 'blocker' },
     { ...finding, severity: 'warning', what: 'not this one' },
   ]);
@@ -221,7 +221,7 @@ test('what keeps a run from starting must be told with every reason', () => {
 });
 
 test('a node that is not back must be named by the peer that says so', () => {
-  const message = buildNodeDownMessage(toRunState(untilPaused), 'pve3', 50 * 60_000);
+  const message = buildNodeDownNotification(toRunState(untilPaused), 'pve3', 50 * 60_000);
   assert.equal(formatNotificationSubject(message), 'pve1 is not back (homelab)');
   assert.match(message.text, /within 50 min/);
 });

@@ -5,7 +5,7 @@ import type { Finding } from '../../src/model/run/finding.ts';
 import { isSilentNotification, formatPlainTextBody } from '../../src/model/notifications/message.ts';
 import type { GuestEvacuation, Plan } from '../../src/model/plan/plan.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
-import { buildUpcomingRunMessage } from '../../src/notifications/upcoming-run-message.ts';
+import { buildUpcomingRunNotification } from '../../src/notifications/upcoming-run-message.ts';
 import { beganAtMs, plan, toRunState, step, track, untilFinished } from '../report/run-fixtures.ts';
 
 const guests: readonly GuestEvacuation[] = [
@@ -25,7 +25,7 @@ const coming: Plan = {
   left: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
 };
 const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: readonly Finding[] = []) =>
-  buildUpcomingRunMessage({ cluster: 'homelab', host: 'pve1' }, 0, { startsMs: beganAtMs, plan: coming, findings, earlier });
+  buildUpcomingRunNotification({ cluster: 'homelab', host: 'pve1' }, 0, { startsMs: beganAtMs, plan: coming, findings, earlier });
 const told = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPlainTextBody(message(earlier));
 
 test('each guest that is interrupted must be named once, with how long it is down as far as that was ever measured', () => {

@@ -7,8 +7,8 @@ import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { createMailClient } from '../../src/adapters/network/mail-client.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { MailReceiver, NotificationReceiver } from '../../src/model/notifications/receiver.ts';
-import { deliverNotification, probeReceiver, buildNotificationRequest } from '../../src/notifications/delivery.ts';
-import { addMessageLinks } from '../../src/notifications/message-facts.ts';
+import { deliverNotification, probeNotificationReceiver, buildNotificationRequest } from '../../src/notifications/delivery.ts';
+import { addNotificationLinks } from '../../src/notifications/message-facts.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
@@ -83,12 +83,12 @@ describe('Discord', async () => {
     const its = await httpService(linked.answer);
     const to: NotificationReceiver = { ...receiver, url: `${its.origin}/api/webhooks/2/T` };
     const components = () => (linked.kept.at(-1)?.body as { components?: readonly [{ components: readonly object[] }] }).components;
-    assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://192.0.2.11:8006'), post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(to, addNotificationLinks(message, 'https://192.0.2.11:8006'), post), { kind: 'delivered' });
     assert.deepEqual(components()?.[0].components, [
       { type: 2, style: 5, label: 'What to do', url: 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline' },
       { type: 2, style: 5, label: 'Shell on pve1', url: 'https://192.0.2.11:8006/#v1:0:=node%2Fpve1:4:=jsconsole' },
     ]);
-    assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://pve1:8006'), post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(to, addNotificationLinks(message, 'https://pve1:8006'), post), { kind: 'delivered' });
     assert.equal(components(), undefined);
     await its.close();
   });
@@ -111,8 +111,8 @@ describe('Discord', async () => {
     assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'later', why: 'answered 500' });
     const gone = { ...receiver, url: `${service.origin}/api/webhooks/1/other` };
     assert.deepEqual(await deliverNotification(gone, message, post), { kind: 'refused', why: 'answered 404: Unknown Webhook, code 10015' });
-    assert.equal(await probeReceiver(gone, post), 'answered 404: this webhook no longer exists');
-    assert.equal(await probeReceiver(receiver, post), undefined);
+    assert.equal(await probeNotificationReceiver(gone, post), 'answered 404: this webhook no longer exists');
+    assert.equal(await probeNotificationReceiver(receiver, post), undefined);
   });
 });
 
@@ -143,7 +143,7 @@ describe('ntfy', async () => {
 
   test('links must be buttons, and a tap must open the first one where the configuration names no page', async () => {
     const { click: _, ...plain } = receiver;
-    const linked = addMessageLinks(message, 'https://192.0.2.11:8006');
+    const linked = addNotificationLinks(message, 'https://192.0.2.11:8006');
     const url = 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline';
     for (const [to, opened] of [
       [plain, url],
@@ -187,11 +187,11 @@ describe('ntfy', async () => {
     const before = service.asked.length;
     assert.equal((await deliverNotification(distrustful, message, post)).kind, 'refused');
     assert.match(
-      (await probeReceiver(distrustful, post)) ?? '',
+      (await probeNotificationReceiver(distrustful, post)) ?? '',
       /^has an untrusted TLS certificate: https:\/\/127\.0\.0\.1:\d+: self.signed certificate/,
     );
     assert.equal(service.asked.length, before);
-    assert.equal(await probeReceiver(receiver, post), undefined);
+    assert.equal(await probeNotificationReceiver(receiver, post), undefined);
   });
 });
 
@@ -289,7 +289,7 @@ describe('mail', () => {
     test(`a letter must arrive by ${tls}, in HTML and in text`, async () => {
       const server = await smtpService({ tls, certificate, ...(tls === 'none' ? {} : { login }) });
       try {
-        assert.equal(await probeReceiver(receiver(server.port, tls), post), undefined);
+        assert.equal(await probeNotificationReceiver(receiver(server.port, tls), post), undefined);
         assert.deepEqual(await deliverNotification(receiver(server.port, tls), { ...message, cluster: 'Büro' }, post), {
           kind: 'delivered',
         });
@@ -323,7 +323,7 @@ describe('mail', () => {
       smtp: { host: '127.0.0.1', port: server.port, tls: 'starttls', login },
     } as const;
     assert.match(
-      (await probeReceiver(distrustful, post)) ?? '',
+      (await probeNotificationReceiver(distrustful, post)) ?? '',
       /does not offer TLS with a trusted certificate: .*self.signed certificate/,
     );
     await server.close();
@@ -331,7 +331,7 @@ describe('mail', () => {
 
   test('a wrong password must be named as such', async () => {
     const server = await smtpService({ tls: 'starttls', certificate, login: { ...login, password: 'other' } });
-    assert.match((await probeReceiver(receiver(server.port, 'starttls'), post)) ?? '', /refused the login/);
+    assert.match((await probeNotificationReceiver(receiver(server.port, 'starttls'), post)) ?? '', /refused the login/);
     await server.close();
   });
 
@@ -408,7 +408,7 @@ describe('the sendmail of the node', () => {
     });
 
   test('a node without it must be named', async () => {
-    assert.match((await probeReceiver(receiver, by(join(folder, 'nothing')))) ?? '', /there is no .*nothing on this node/);
+    assert.match((await probeNotificationReceiver(receiver, by(join(folder, 'nothing')))) ?? '', /there is no .*nothing on this node/);
     assert.equal((await deliverNotification(receiver, message, by(join(folder, 'nothing')))).kind, 'refused');
   });
 });

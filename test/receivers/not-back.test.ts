@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
-import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
 import { missing } from '../monitoring/programs.ts';
@@ -62,7 +62,7 @@ test(
     ];
     // It meets the rate limit first: curl tries again.
     services[1]?.instead.push({ status: 429, headers: { 'retry-after': '1' }, body: '{}' });
-    const config = buildNodeDownCurlConfig(receivers, toRunState(untilReboot), 'pve3', waitedMs);
+    const config = buildNodeDownAlertCurlConfig(receivers, toRunState(untilReboot), 'pve3', waitedMs);
     assert.ok(config !== undefined);
     const { exit, said } = await curl(config);
     assert.equal(exit, 0, said);
@@ -85,7 +85,7 @@ test(
 test('one receiver that refuses must not keep the others from being told', { skip: missing('curl') }, async () => {
   const ntfy = createSimNtfy();
   const [gone, there] = [await httpService(() => ({ status: 404, headers: {}, body: '' })), await httpService(ntfy.answer)];
-  const config = buildNodeDownCurlConfig(
+  const config = buildNodeDownAlertCurlConfig(
     [
       { ...base, name: 'channel', kind: 'discord', url: `${gone.origin}/api/webhooks/1/Token` },
       { ...base, name: 'phone', kind: 'ntfy', server: there.origin, topic: 'patches' },
@@ -101,8 +101,8 @@ test('one receiver that refuses must not keep the others from being told', { ski
 
 test('nobody to tell must leave no file', () => {
   const state = toRunState(untilReboot);
-  assert.equal(buildNodeDownCurlConfig([], state, 'pve2', waitedMs), undefined);
-  assert.equal(buildNodeDownCurlConfig([{ ...base, name: 'root', kind: 'mail', to: ['root'] }], state, 'pve2', waitedMs), undefined);
+  assert.equal(buildNodeDownAlertCurlConfig([], state, 'pve2', waitedMs), undefined);
+  assert.equal(buildNodeDownAlertCurlConfig([{ ...base, name: 'root', kind: 'mail', to: ['root'] }], state, 'pve2', waitedMs), undefined);
   const picky: NotificationReceiver = {
     ...base,
     about: ['finished'],
@@ -111,7 +111,7 @@ test('nobody to tell must leave no file', () => {
     server: 'https://n.example',
     topic: 'x',
   };
-  assert.equal(buildNodeDownCurlConfig([picky], state, 'pve2', waitedMs), undefined);
+  assert.equal(buildNodeDownAlertCurlConfig([picky], state, 'pve2', waitedMs), undefined);
 });
 
 test('a mail server that is named by its IPv6 address must be one that curl can find', () => {
@@ -123,7 +123,7 @@ test('a mail server that is named by its IPv6 address must be one that curl can 
     smtp: { host: '2001:db8::25', port: 25, tls: 'none' },
   };
   assert.match(
-    buildNodeDownCurlConfig([office], toRunState(untilReboot), 'pve2', waitedMs) ?? '',
+    buildNodeDownAlertCurlConfig([office], toRunState(untilReboot), 'pve2', waitedMs) ?? '',
     /^url = "smtp:\/\/\[2001:db8::25\]:25"$/m,
   );
 });

@@ -2,7 +2,7 @@
 import { configSchema } from '../../src/config/schema.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import { formatHoldStatus } from '../../src/model/cluster/hold.ts';
-import { formatTimerWait } from '../../src/report/status/last-start.ts';
+import { formatTimerWaitingForBlockers } from '../../src/report/status/last-start.ts';
 import { formatRunEvent, formatFindingLogLines } from '../../src/logging/run-log.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
 import type { RunEventListener } from '../../src/engine/run-context.ts';
@@ -35,7 +35,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   const outcome = await startOrResumeRun(site, {
     only: life.only,
     trigger,
-    onWait: (findings, remainingMs) => life.say(formatTimerWait(findings, remainingMs)),
+    onWait: (findings, remainingMs) => life.say(formatTimerWaitingForBlockers(findings, remainingMs)),
     stop: life.stop,
     onEvent,
     onClusterState: (snapshot) => outward.onClusterState(snapshot),

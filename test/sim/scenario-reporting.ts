@@ -3,7 +3,7 @@ import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { readSecrets } from '../../src/config/secrets.ts';
 import { formatNotificationSubject } from '../../src/model/notifications/message.ts';
-import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
 import { createNotifier } from '../../src/notifications/notifier.ts';
 import type { Runtime } from '../../src/engine/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
@@ -38,7 +38,7 @@ export async function setUpScenarioReporting(
   }
   if ('metrics' in life.config)
     parts.push(createMetricsListener(site, { write: createMetricsChangeLogger(life), onError: (error) => life.say(String(error)) }));
-  const notBack: Runtime['buildRebootAlert'] = (state, peer, waitedMs) => buildNodeDownCurlConfig(receivers, state, peer, waitedMs);
+  const notBack: Runtime['buildRebootAlert'] = (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(receivers, state, peer, waitedMs);
   const outward = combineRunListeners(parts);
   return {
     site: receivers.length === 0 ? site : { ...site, buildRebootAlert: notBack, flushNotifications: () => outward.waitForPending() },

@@ -5,12 +5,12 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import type { ConnectionLimits } from '../../src/adapters/network/web-connections.ts';
+import type { WebServerLimits } from '../../src/adapters/network/web-connections.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
 
 const certificate = createSelfSignedCertificate();
-const generous: ConnectionLimits = {
+const generous: WebServerLimits = {
   maxConnections: 100,
   maxConnectionsPerAddress: 100,
   requestTimeoutMs: 60_000,
@@ -19,7 +19,7 @@ const generous: ConnectionLimits = {
 /** A test fails by this timeout if the server never closes a connection. */
 const options = { timeout: 20_000 };
 
-async function startServer(context: TestContext, limits: Partial<ConnectionLimits>) {
+async function startServer(context: TestContext, limits: Partial<WebServerLimits>) {
   const bugs: unknown[] = [];
   const streams: ((event: string, data: string) => void)[] = [];
   const server = await startWebServer(

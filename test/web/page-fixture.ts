@@ -8,9 +8,9 @@ import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { createPageHandler } from '../../src/web/routes.ts';
-import type { PageResponse, PageRequest } from '../../src/web/http-messages.ts';
-import type { RootOnlyFacts, PageActionResult, PageActionRequest } from '../../src/web/page-actions.ts';
+import { createWebUiRequestHandler } from '../../src/web/routes.ts';
+import type { WebUiResponse, WebUiRequest } from '../../src/web/http-messages.ts';
+import type { WebUiPrivilegedData, WebUiActionResult, WebUiActionRequest } from '../../src/web/page-actions.ts';
 import type { StateStore } from '../../src/ports/store.ts';
 import { getJournalPath } from '../../src/engine/journal/journal.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
@@ -27,8 +27,8 @@ const guests = [
 
 interface Options {
   readonly accounts?: Accounts;
-  readonly answer?: (request: PageActionRequest) => PageActionResult;
-  readonly root?: RootOnlyFacts;
+  readonly answer?: (request: WebUiActionRequest) => WebUiActionResult;
+  readonly root?: WebUiPrivilegedData;
   /** Whether the service works on the run. */
   readonly isServiceActive?: boolean;
   /** How long the last entry is ago. */
@@ -37,8 +37,8 @@ interface Options {
 
 export interface Answering {
   readonly store: StateStore;
-  readonly asked: PageActionRequest[];
-  readonly answers: (request: PageRequest) => Promise<PageResponse>;
+  readonly asked: WebUiActionRequest[];
+  readonly answers: (request: WebUiRequest) => Promise<WebUiResponse>;
   /** The time of the page. */
   now(): number;
   /** Lets time pass at once. */
@@ -61,12 +61,12 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
   const store = createFileStore(folder);
   await writeRun(store, entries);
   const login = await startFakeProxmoxLogin({ accounts: options.accounts, guests, wrongTicketMs: 50 });
-  const asked: PageActionRequest[] = [];
+  const asked: WebUiActionRequest[] = [];
   const clock = createSystemClock();
   let aheadMs = (entries.at(-1)?.at ?? Date.now()) + (options.sinceMs ?? 40_000) - Date.now();
   let skippedMs = 0;
   const now = () => Date.now() + aheadMs;
-  const answers = createPageHandler({
+  const answers = createWebUiRequestHandler({
     store,
     http: createHttpClient(),
     clock: { ...clock, now, elapsed: () => clock.elapsed() + skippedMs },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRootHelperClient } from '../../src/web/root-helper-client.ts';
-import type { PageActionResult } from '../../src/web/page-actions.ts';
+import type { WebUiActionResult } from '../../src/web/page-actions.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 
 const look = { ticket: 'T', from: '192.0.2.7', wish: { wish: 'look' } } as const;
@@ -12,7 +12,7 @@ const bob = { name: 'bob@pam', permissions };
 
 test('a second person must hear of the look that goes on, and both of its end', async () => {
   const clock = new VirtualClock();
-  const ends: ((answer: PageActionResult) => void)[] = [];
+  const ends: ((answer: WebUiActionResult) => void)[] = [];
   const root = createRootHelperClient({ clock, sendAction: () => new Promise((resolve) => ends.push(resolve)) });
   const first = root.perform(look, anna);
   await clock.pass(5000);

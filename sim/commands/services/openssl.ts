@@ -1,16 +1,16 @@
 /** Simulates the key and signing request commands of `openssl`, and proxroll's scripts that wrap them. */
 import { isIP } from 'node:net';
 import {
-  opensslRootScript,
+  printOpensslRootCertificateScript,
   opensslSignScript,
-  stepCaRootScript,
+  printStepCaRootCertificateScript,
   stepCaSignScript,
 } from '../../../src/stages/certificates/clients/certificate-authority.ts';
 import {
   restoreKeyPairScript,
   printCertificatesScript,
   savePemScript,
-  newKeyScript,
+  generatePrivateKeyScript,
   installKeyPairScript,
 } from '../../../src/stages/certificates/clients/key-files.ts';
 import type { SimProcess, SimProgram } from '../../hosts/process.ts';
@@ -96,10 +96,12 @@ export function simulateRunuser(process: SimProcess): number {
     return process.fail(1, `runuser: user ${user} does not exist or the user entry does not contain all the required fields`);
   if (script === stepCaSignScript && authority.step !== true)
     return process.fail(1, 'step is missing, or another program than the one of smallstep');
-  if (script === opensslRootScript || script === stepCaRootScript) {
+  if (script === printOpensslRootCertificateScript || script === printStepCaRootCertificateScript) {
     const file = getAuthorityFilePath({ user, ...(args[0] === undefined ? {} : { certificate: args[0] }) }, 'certificate');
     const found =
-      script === stepCaRootScript ? createSimAuthorities(process.world, authority).root.certificate : process.node.files.get(file);
+      script === printStepCaRootCertificateScript
+        ? createSimAuthorities(process.world, authority).root.certificate
+        : process.node.files.get(file);
     if (found === undefined) return process.fail(1, `cat: ${file}: No such file or directory`);
     process.write(found);
     return 0;
@@ -144,7 +146,7 @@ export const simulatedKeyScripts: ReadonlyMap<string, SimProgram> = new Map<stri
       return 0;
     },
   ],
-  [newKeyScript, createSigningRequest],
+  [generatePrivateKeyScript, createSigningRequest],
   [
     savePemScript,
     ({ node, argv, stdin }) => {

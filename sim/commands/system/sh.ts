@@ -8,7 +8,7 @@ import { rebootGuardScript } from '../../../src/stages/pve/clients/reboot-guard.
 import { startDetachedJobScript, detachedJobStateScript } from '../../../src/stages/os-patching/clients/detached-job.ts';
 import { bootIdScript, uptimeScript } from '../../../src/clients/linux/host.ts';
 import { waitForUnitScript, newUnitLogLinesScript, unitLogScript } from '../../../src/clients/linux/systemd.ts';
-import { guardUnitName } from '../../../src/clients/linux/unit-names.ts';
+import { rebootGuardUnitName } from '../../../src/clients/linux/unit-names.ts';
 import { containerRestartScript } from '../../../src/clients/proxmox/guests/qm-pct.ts';
 import { snapshotRepairScripts } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -48,7 +48,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag !== '-c' || script !== rebootGuardScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
   const { world, node } = process;
   // The curl configuration has one URL for each receiver.
-  const messages = `/run/${guardUnitName(run)}`;
+  const messages = `/run/${rebootGuardUnitName(run)}`;
   const receivers = node.files.get(messages)?.match(/^url = /gm)?.length ?? 0;
   node.files.delete(messages);
   world.log.record({ type: 'guard.spoke', node: node.name, awaited, run, told: receivers });

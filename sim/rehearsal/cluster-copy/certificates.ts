@@ -2,7 +2,7 @@
 import type { CertificateConfig, MachineReference } from '../../../src/config/sections/certificates.ts';
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { getProbeHostname } from '../../../src/stages/certificates/x509.ts';
+import { wildcardToProbeHostname } from '../../../src/stages/certificates/x509.ts';
 import { isUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
 import { getShortStepKind } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, NodeSpec, WorldSpec } from '../../world/spec.ts';
@@ -54,7 +54,7 @@ export function addCertificatesToWorld(
 function buildProxyManagerSpec(name: string, { names }: CertificateConfig, leftMs: number): NonNullable<TlsParts['manager']> {
   return {
     certificates: { [name]: { names, leftMs } },
-    hosts: Object.fromEntries(names.map((candidate) => [getProbeHostname(candidate), name])),
+    hosts: Object.fromEntries(names.map((candidate) => [wildcardToProbeHostname(candidate), name])),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Converts the discovered facts of a real node into a spec for the simulator. */
-import { findDeactivatedDevice } from '../../../src/gates/soft-reboot.ts';
+import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/soft-reboot.ts';
 import type { DkmsFacts } from '../../../src/model/cluster/boot.ts';
 import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
 import type { HostFacts, KernelFacts, MemoryFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
@@ -8,7 +8,7 @@ import type { PackageSet } from '../../../src/model/packages/package-set.ts';
 import type { QueryResult } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { getMajorVersion } from '../../../src/model/packages/version.ts';
-import { compatibilityPackages } from '../../../src/clients/apt/dpkg.ts';
+import { clusterCompatibilityPackages } from '../../../src/clients/apt/dpkg.ts';
 import { getMinArcBytes } from '../../hosts/memory.ts';
 import { defaultHostMemoryBytes } from '../../hosts/node.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
@@ -172,7 +172,7 @@ function buildDkmsFiles(dkms: DkmsFacts | undefined, kernels: readonly string[])
 function buildBlockDevices({ fastRestarts }: HostFacts): NodeSpec['blockDevices'] {
   const devices = fastRestarts?.blockDevices;
   if (devices === undefined) return undefined;
-  const device = devices.known ? findDeactivatedDevice(devices.value) : { name: 'unknown', type: 'dm' };
+  const device = devices.known ? findBlockDeviceLostInSoftReboot(devices.value) : { name: 'unknown', type: 'dm' };
   return device === undefined ? undefined : { [device.name]: device.type };
 }
 
@@ -236,7 +236,7 @@ function getHostPveMajor(facts: HostFacts, codename: string | undefined): PveMaj
 /** Copies the versions that determine compatibility, and marks packages that the plan newly installs as absent. */
 function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefined): Readonly<Record<string, string>> {
   const known = facts.versions.known ? facts.versions.value : undefined;
-  const versions = known === undefined ? {} : Object.fromEntries(compatibilityPackages.map((name) => [name, known[name] ?? '']));
+  const versions = known === undefined ? {} : Object.fromEntries(clusterCompatibilityPackages.map((name) => [name, known[name] ?? '']));
   const manager = facts.pveVersion.known ? { 'pve-manager': extractPveVersion(facts.pveVersion.value) } : {};
   const fresh = (pending?.changes ?? []).filter((change) => change.from === undefined).map((change) => [change.name, ''] as const);
   const kexec = facts.fastRestarts?.hasKexec.known === true && facts.fastRestarts.hasKexec.value ? { 'kexec-tools': '1:2.0.29' } : {};

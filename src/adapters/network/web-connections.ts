@@ -6,7 +6,7 @@
  */
 import type { Socket } from 'node:net';
 
-export interface ConnectionLimits {
+export interface WebServerLimits {
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
   /**
@@ -18,7 +18,7 @@ export interface ConnectionLimits {
   readonly responseTimeoutMs: number;
 }
 
-export const defaultConnectionLimits: ConnectionLimits = {
+export const defaultWebServerLimits: WebServerLimits = {
   maxConnections: 100,
   // The web UI allows 20 live event streams, and behind a reverse proxy all of them come from one address.
   maxConnectionsPerAddress: 30,
@@ -35,12 +35,12 @@ interface Connection {
   timer?: NodeJS.Timeout;
 }
 
-export class ConnectionTracker {
-  readonly #limits: ConnectionLimits;
+export class WebConnectionTracker {
+  readonly #limits: WebServerLimits;
   /** The oldest connection comes first. */
   readonly #connections = new Map<string, Connection>();
 
-  constructor(limits: ConnectionLimits) {
+  constructor(limits: WebServerLimits) {
     this.#limits = limits;
   }
 

@@ -1,8 +1,8 @@
 /** Serves the web UI over TLS, on the socket that systemd passes to the process. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { PageResponse, PageRequest } from '../../web/http-messages.ts';
-import { ConnectionTracker, defaultConnectionLimits, type ConnectionLimits } from './web-connections.ts';
+import type { WebUiResponse, WebUiRequest } from '../../web/http-messages.ts';
+import { WebConnectionTracker, defaultWebServerLimits, type WebServerLimits } from './web-connections.ts';
 
 const maxBodyBytes = 4096;
 /** Every TLS connection starts with this byte, which distinguishes it from plain HTTP. */
@@ -19,9 +19,9 @@ export interface WebServer {
 export async function startWebServer(
   socket: { readonly fd: number } | { readonly host: string; readonly port: number },
   certificate: { readonly key: string; readonly cert: string },
-  handleRequest: (request: PageRequest) => Promise<PageResponse>,
+  handleRequest: (request: WebUiRequest) => Promise<WebUiResponse>,
   onUnexpectedError: (error: unknown) => void,
-  limits: ConnectionLimits = defaultConnectionLimits,
+  limits: WebServerLimits = defaultWebServerLimits,
 ): Promise<WebServer> {
   const [{ createServer }, { createServer: createHttpServer }, { createServer: createTcpServer }] = await Promise.all([
     import('node:https'),
@@ -30,7 +30,7 @@ export async function startWebServer(
   ]);
   let activeRequests = 0;
   let lastRequestAtMs = performance.now();
-  const connections = new ConnectionTracker(limits);
+  const connections = new WebConnectionTracker(limits);
   const httpsServer = createServer({ ...certificate, minVersion: 'TLSv1.2' }, (request, response) => {
     const { socket: client } = request;
     activeRequests += 1;
@@ -95,7 +95,7 @@ async function respond(
   request: IncomingMessage,
   body: string,
   response: ServerResponse,
-  handleRequest: (request: PageRequest) => Promise<PageResponse>,
+  handleRequest: (request: WebUiRequest) => Promise<WebUiResponse>,
 ): Promise<void> {
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : value]),

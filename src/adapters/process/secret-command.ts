@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { LocalProgramError, runLocalProgram } from './local-program.ts';
 
 /**
@@ -12,6 +12,6 @@ export async function runSecretCommand(command: readonly string[], timeoutMs = 3
   const { exitCode, stdout, stderr } = await runLocalProgram(command, { env, timeoutMs, foreground: true }).catch((error: unknown) => {
     throw error instanceof LocalProgramError ? new Error(error.detail) : error;
   });
-  if (exitCode !== 0) throw new Error(findFailureCause(stderr));
+  if (exitCode !== 0) throw new Error(findFailureCauseInLog(stderr));
   return stdout;
 }

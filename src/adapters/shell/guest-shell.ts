@@ -6,7 +6,7 @@ import {
   parseQmGuestExec,
   parseAgentSocketOutput,
   buildAgentSocketCommand,
-  type AgentExecResult,
+  type GuestAgentExecResult,
 } from '../../clients/proxmox/guests/guest-agent.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -19,7 +19,7 @@ import {
   type ShellCommand,
   type Host,
   type Shell,
-  type GuestAccess,
+  type GuestAccessViaNode,
 } from '../../ports/shell.ts';
 import { wrapToRunOutsideSandbox } from '../../clients/linux/sandbox.ts';
 import { getRemoteTimeoutS, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
@@ -32,7 +32,7 @@ import {
   runBatchesUntilComplete,
   type NonEmptyCommandList,
 } from './marked-output.ts';
-import { buildBatchScript, buildSingleCommandScript } from './remote-script.ts';
+import { buildCommandBatchScript, buildSingleCommandScript } from './remote-script.ts';
 
 /** The program that enters the guest (such as `lxc-attach` or `qm guest exec`) gets this much time on top of the command's own timeout. */
 const toolOverheadMs = 15_000;
@@ -93,7 +93,12 @@ export function createGuestShell(
     }
   };
 
-  const runInContainer = async (host: Host, { node, vmid }: GuestAccess, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
+  const runInContainer = async (
+    host: Host,
+    { node, vmid }: GuestAccessViaNode,
+    guestArgv: Argv,
+    request: GuestScript,
+  ): Promise<CommandResult> => {
     const { script, mark, argv: originalArgv, ...rest } = request;
     const deadlineMs = request.deadlineMs + toolOverheadMs;
     const command = (argv: Argv): ShellCommand => ({
@@ -113,10 +118,10 @@ export function createGuestShell(
     return result;
   };
 
-  const runInVm = async (host: Host, { node, vmid }: GuestAccess, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
+  const runInVm = async (host: Host, { node, vmid }: GuestAccessViaNode, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
     const { effect, stdin, deadlineMs, maxOutputBytes } = request;
     const accessKey = `${node.name} qemu`;
-    let outcome: AgentExecResult | undefined;
+    let outcome: GuestAgentExecResult | undefined;
     if (!needsPveTool.has(accessKey)) {
       const command = buildAgentSocketCommand(vmid, guestArgv, request, maxOutputBytes);
       const direct = await tryDirectAccess(node, { ...command, deadlineMs: deadlineMs + toolOverheadMs });
@@ -170,7 +175,7 @@ export function createGuestShell(
     // Each command has its own timeout inside the guest, but the whole batch is limited to the longest of them.
     const deadlineMs = Math.max(...commands.map((command) => command.deadlineMs));
     const maxOutputBytes = Math.max(2 * DEFAULT_MAX_OUTPUT_BYTES, ...commands.map((command) => command.maxOutputBytes ?? 0));
-    const script = buildBatchScript(commands.map(extendTimeout), 'none');
+    const script = buildCommandBatchScript(commands.map(extendTimeout), 'none');
     const result = await runInGuest(host, { argv, script, mark, stdin: `${mark}\n`, effect: 'reads', deadlineMs, maxOutputBytes });
     const output = new BatchOutputParser(mark, commands);
     const results = [...output.push('stdout', Buffer.from(result.stdout)), ...output.push('stderr', Buffer.from(result.stderr))];
@@ -224,7 +229,7 @@ function extendTimeout(command: ShellCommand): ShellCommand {
   return { ...command, deadlineMs: command.deadlineMs + toolOverheadMs };
 }
 
-function getGuestRoute({ name, through }: Host): GuestAccess {
+function getGuestRoute({ name, through }: Host): GuestAccessViaNode {
   if (through === undefined) throw new Error(`${name} is not a guest`);
   return through;
 }

@@ -9,7 +9,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type CommandResult, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
 import { startDeadline } from './deadline.ts';
 import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
-import { assertReadOnlyCommands, failureIfKilled, buildOutputLimitResult, formatOutputLimitError } from './marked-output.ts';
+import { assertReadOnlyCommands, getFailureForSigkillExit, buildOutputLimitResult, formatOutputLimitError } from './marked-output.ts';
 import { killProcessGroup, signalProcessGroup } from '../process/process-group.ts';
 
 /**
@@ -73,7 +73,7 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
       if (end.signal === null) return result(end.exitCode ?? 1);
       if (onKilled === 'fails') throw fail('no-answer', `the command was killed by ${end.signal}`);
       const exitCode = 128 + constants.signals[end.signal];
-      return { ...result(exitCode), ...failureIfKilled(exitCode) };
+      return { ...result(exitCode), ...getFailureForSigkillExit(exitCode) };
     }
   }
 }

@@ -131,13 +131,18 @@ export class BatchOutputParser {
       if (out === undefined || err === undefined) return results;
       this.#nextSection += 1;
       const { exitCode } = out;
-      results.push({ exitCode, stdout: out.bytes.toString('utf8'), stderr: err.bytes.toString('utf8'), ...failureIfKilled(exitCode) });
+      results.push({
+        exitCode,
+        stdout: out.bytes.toString('utf8'),
+        stderr: err.bytes.toString('utf8'),
+        ...getFailureForSigkillExit(exitCode),
+      });
     }
   }
 }
 
 /** Exit code 137 (SIGKILL) means that the command timed out or the host ran out of memory, so its output must not be used. */
-export function failureIfKilled(exitCode: number): Pick<CommandResult, 'failure'> {
+export function getFailureForSigkillExit(exitCode: number): Pick<CommandResult, 'failure'> {
   return exitCode === 137 ? { failure: 'the command was killed by SIGKILL' } : {};
 }
 

@@ -27,7 +27,7 @@ export function buildSingleCommandScript(command: ShellCommand, elevation: Privi
  * The script runs the commands in order, and prints `<marker> <exit code>` on stdout and stderr after each. It reads the marker from stdin
  * to keep it out of the process list, which one of the commands might print.
  */
-export function buildBatchScript(commands: readonly ShellCommand[], elevation: PrivilegeElevation): string {
+export function buildCommandBatchScript(commands: readonly ShellCommand[], elevation: PrivilegeElevation): string {
   return [
     'read -r m || exit',
     'f() { echo "$m $1" && echo "$m $1" >&2 || exit; }',

@@ -108,20 +108,20 @@ export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): 
   const { node, files, trusted, revoked, reportedFingerprint, advice } = known;
   const fileList = files.join(', ');
   if (revoked.some(({ blob }) => blob.equals(presentedKey)))
-    return `its host key ${getKeyFingerprint(presentedKey)} is marked as revoked in ${fileList}`;
+    return `its host key ${getSshKeyFingerprint(presentedKey)} is marked as revoked in ${fileList}`;
   if (trusted.some(({ blob }) => blob.equals(presentedKey))) return undefined;
   if (reportedFingerprint !== undefined) {
     const md5 = createHash('md5').update(presentedKey).digest('hex');
     if (
       md5 === reportedFingerprint.replaceAll(':', '').toLowerCase() ||
-      getKeyFingerprint(presentedKey) === reportedFingerprint.replace(/=$/, '')
+      getSshKeyFingerprint(presentedKey) === reportedFingerprint.replace(/=$/, '')
     )
       return undefined;
-    return `its host key ${getKeyFingerprint(presentedKey)} differs from the one that its controller reports; ${advice.hostKey(node)}`;
+    return `its host key ${getSshKeyFingerprint(presentedKey)} differs from the one that its controller reports; ${advice.hostKey(node)}`;
   }
-  const expected = trusted.map(({ type, blob }) => `${type} ${getKeyFingerprint(blob)}`).join(', ');
+  const expected = trusted.map(({ type, blob }) => `${type} ${getSshKeyFingerprint(blob)}`).join(', ');
   return (
-    `its host key is ${getKeyFingerprint(presentedKey)}, but ${fileList} has ${expected}. ` +
+    `its host key is ${getSshKeyFingerprint(presentedKey)}, but ${fileList} has ${expected}. ` +
     `If ${node} was reinstalled or got new host keys, ${advice.hostKey(node)}; otherwise a different machine is answering at its address`
   );
 }
@@ -134,7 +134,7 @@ export function explainUnknownHostKey({ node, files, trusted, advice }: KnownHos
   return `${problem} (searched ${files.join(', ')}); ${advice.hostKey(node)}`;
 }
 
-export function getKeyFingerprint(blob: Buffer): string {
+export function getSshKeyFingerprint(blob: Buffer): string {
   return `SHA256:${createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')}`;
 }
 

@@ -7,9 +7,9 @@ import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
-import type { MachineKeys } from '../../ports/machine-keys.ts';
+import type { MachineTrustStore } from '../../ports/machine-keys.ts';
 import {
-  getKeyFingerprint,
+  getSshKeyFingerprint,
   supportedHostKeyTypes,
   parseKnownHosts,
   readKnownHostKeys,
@@ -19,7 +19,7 @@ import {
 import { runLocalProgram } from '../process/local-program.ts';
 import { fetchCertificateFingerprint } from '../network/http-client.ts';
 
-export function getPrivateKeyPath(folder: string): string {
+export function getSshPrivateKeyPath(folder: string): string {
   return join(folder, 'id_ed25519');
 }
 
@@ -45,10 +45,10 @@ function getCertificatePath(folder: string, origin: string): string {
   return join(folder, 'certificates', `${hostname}_${port || '443'}`);
 }
 
-export function createMachineKeyStore(folder: string, { port = 22, files = getMachineHostKeyFiles(folder) } = {}): MachineKeys {
+export function createMachineKeyStore(folder: string, { port = 22, files = getMachineHostKeyFiles(folder) } = {}): MachineTrustStore {
   return {
     async ensureClientKey() {
-      const file = getPrivateKeyPath(folder);
+      const file = getSshPrivateKeyPath(folder);
       if (!existsSync(file)) {
         await mkdir(folder, { recursive: true, mode: 0o700 });
         const temporary = `${file}.new`;
@@ -65,8 +65,8 @@ export function createMachineKeyStore(folder: string, { port = 22, files = getMa
       const [, host = address, targetPort = port] = /^\[(.+)\]:(\d+)$/.exec(address) ?? [];
       const [shown, { trusted }] = await Promise.all([scanHostKeys(host, Number(targetPort)), readKnownHostKeys(address, files)]);
       return {
-        shown: shown.map(({ type, blob }) => ({ type, key: blob.toString('base64'), fingerprint: getKeyFingerprint(blob) })),
-        trusted: trusted.map(({ blob }) => getKeyFingerprint(blob)),
+        shown: shown.map(({ type, blob }) => ({ type, key: blob.toString('base64'), fingerprint: getSshKeyFingerprint(blob) })),
+        trusted: trusted.map(({ blob }) => getSshKeyFingerprint(blob)),
       };
     },
     trust: (address, { type, key }) => replaceFile(files.getHostFile(address), `${address} ${type} ${key}\n`),

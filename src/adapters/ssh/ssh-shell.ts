@@ -1,7 +1,7 @@
 /** Runs commands on other machines over SSH. Each machine has one persistent connection that carries several commands at once. */
 import { formatKnownHostsName } from '../../model/network/address.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { DeviceLogin } from '../../model/guests/guest.ts';
+import type { NetworkDeviceSshLogin } from '../../model/guests/guest.ts';
 import type { CredentialsByConfigKey } from '../../model/network/credentials.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
@@ -20,7 +20,7 @@ import {
   type NonEmptyCommandList,
 } from '../shell/marked-output.ts';
 import {
-  buildBatchScript,
+  buildCommandBatchScript,
   wrapInPosixShell,
   buildSingleCommandScript,
   findSudoRefusal,
@@ -92,7 +92,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
     const request = {
       host,
       deadlineMs: first.deadlineMs,
-      script: wrapInPosixShell(buildBatchScript(commands, elevation)),
+      script: wrapInPosixShell(buildCommandBatchScript(commands, elevation)),
       getCurrentArgv: () => getCurrentCommand().argv,
     };
     try {
@@ -180,7 +180,7 @@ export function createMachineSshShell(options: Omit<SshShellOptions, 'user'>, lo
   };
 }
 
-function getDeviceOptions(device: DeviceLogin | undefined, logins: CredentialsByConfigKey): Partial<SshShellOptions> {
+function getDeviceOptions(device: NetworkDeviceSshLogin | undefined, logins: CredentialsByConfigKey): Partial<SshShellOptions> {
   if (device === undefined) return {};
   const login = logins[device.password ?? ''];
   // No keys are offered if there is a password, because small SSH servers disconnect after a few rejected keys.

@@ -18,12 +18,12 @@ import {
   readCancelRequest,
   clearControlRequest,
   saveRequestingUser,
-  consumeRequestingUser,
+  readAndClearRequestingUser,
   sendControlRequest,
 } from '../../engine/lifecycle/control-requests.ts';
 import { getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
-import { markAdvanceNoticeSent, wasAdvanceNoticeSent } from '../../engine/planning/advance-notice.ts';
+import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
 import { deleteRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import {
   findUnfinishedRun,
@@ -39,17 +39,17 @@ import {
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import { restrictToStages, listStageNames, type Runtime } from '../../engine/runtime.ts';
 import { startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
-import { listGuestsWithUpdates } from '../../stages/guests/list-guests.ts';
+import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
-import type { CliActions, GlobalOptions, RunCommandOutcome, StartRunOptions, StoredRun } from '../interfaces.ts';
+import type { CliActions, GlobalCliOptions, RunCommandOutcome, StartRunOptions, StoredRun } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { followRun } from './follow-run.ts';
 import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.ts';
 import { listClusterResources } from './list-resources.ts';
-import { readPageStatus, turnPageOn } from './page-on-off.ts';
-import { toReadOnlyRuntime, performDryRun, listClusterHoldFindings, discoverAndPlan, buildStartCheckScope } from './plan-cluster.ts';
+import { readWebUiStatus, turnPageOn } from './page-on-off.ts';
+import { toReadOnlyRuntime, performDryRun, listClusterHoldFindings, discoverAndPlan, buildPreflightCheckScope } from './plan-cluster.ts';
 import { createUnknownNodeError, createUnknownRunError, CommandRefusedError, createAmbiguousRunError } from '../errors.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import { writeReportFiles } from './report-files.ts';
@@ -58,7 +58,7 @@ import type { RunListener } from '../../notifications/run-listener.ts';
 export interface CliActionDependencies {
   /** Removes every known secret from a text before it is saved in a report. */
   readonly redact: (text: string) => string;
-  readonly globals: GlobalOptions;
+  readonly globals: GlobalCliOptions;
   /**
    * Returns a signal that aborts on SIGTERM. After this call, SIGTERM no longer ends the process, so the caller must watch the signal and
    * shut down by itself.
@@ -108,7 +108,7 @@ export function createCliActions(
         snapshot: clusterState,
         findings: [
           ...(await listClusterHoldFindings(runtime)),
-          ...nodes.check(clusterState, runtime.config, await buildStartCheckScope(runtime, [])),
+          ...nodes.check(clusterState, runtime.config, await buildPreflightCheckScope(runtime, [])),
         ],
         plan: nodes.plan(clusterState, runtime.config, []),
       };
@@ -127,10 +127,10 @@ export function createCliActions(
       digest === undefined ? deleteApproval(store) : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller }) }),
     getNextTimerStart: async () => {
       const startsMs = await runQuery(localShell, nextTimerStartQuery);
-      return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasAdvanceNoticeSent(store, startsMs) };
+      return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasUpcomingRunAnnounced(store, startsMs) };
     },
     announceRun: async (startsMs, upcoming) => {
-      await markAdvanceNoticeSent(store, startsMs);
+      await markUpcomingRunAnnounced(store, startsMs);
       if (upcoming !== undefined) outward.onUpcomingRun(upcoming.run, upcoming.snapshot);
     },
     observe: () => discoverAndPlan(toReadOnlyRuntime(runtime), []),
@@ -141,7 +141,7 @@ export function createCliActions(
             stop: heedStop(),
             listener: outward,
             redact,
-            ...omitUndefined({ by: (await consumeRequestingUser(store)) ?? caller }),
+            ...omitUndefined({ by: (await readAndClearRequestingUser(store)) ?? caller }),
           }),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => outward.flush(heedStop().aborted),
@@ -229,7 +229,7 @@ export function createCliActions(
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
     guests: async (vmids) => {
       const readOnly = toReadOnlyRuntime(runtime);
-      return listGuestsWithUpdates(readOnly, await discoverCluster(readOnly), vmids);
+      return listGuestUpdateStatuses(readOnly, await discoverCluster(readOnly), vmids);
     },
     devices: async (controller) => {
       const readOnly = toReadOnlyRuntime(runtime);
@@ -243,7 +243,7 @@ export function createCliActions(
       return nodes.flatMap(({ name, address, online }) => (name === ownNode || !online || address === undefined ? [] : { name, address }));
     },
     listResources: () => listClusterResources(localShell),
-    page: () => readPageStatus(localShell, runtime.config.web_address),
+    page: () => readWebUiStatus(localShell, runtime.config.web_address),
     turnPageOn: () => turnPageOn(localShell, runtime.ports.http, runtime.config.web_address),
     turnPageOff: () => disableWebUi(localShell),
     cancel: async () => {

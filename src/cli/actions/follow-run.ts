@@ -13,7 +13,7 @@ import { JournalDamagedError, getJournalPath, parseJournal } from '../../engine/
 import { isTransientError } from '../../engine/steps/transient-errors.ts';
 import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
 import { applyJournalEntry, type RunState } from '../../engine/journal/run-state.ts';
-import type { FollowResult } from '../interfaces.ts';
+import type { FollowRunResult } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { isLocalNodeRebooting } from '../run-outcome.ts';
 import { CommandRefusedError } from '../errors.ts';
@@ -45,7 +45,7 @@ export async function followRun(
   signals: readonly AbortSignal[],
   onDoing?: (doing: ProgressByStep) => void,
   cancelledRun?: string,
-): Promise<FollowResult> {
+): Promise<FollowRunResult> {
   let reportedCount = 0;
   let state: RunState | undefined;
   let run: string | undefined;
@@ -127,7 +127,7 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
   }
 }
 
-async function describeEndWithoutRun(localShell: HostShell, service: ProxrollServiceState): Promise<FollowResult> {
+async function describeEndWithoutRun(localShell: HostShell, service: ProxrollServiceState): Promise<FollowRunResult> {
   if (service.invocation === '') return { kind: 'idle' };
   return { kind: 'no-run', log: await runQuery(localShell, proxrollServiceLogQuery(service.invocation)), exit: service.exitStatus };
 }

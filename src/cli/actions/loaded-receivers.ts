@@ -7,9 +7,14 @@ import type { CredentialsByConfigKey } from '../../model/network/credentials.ts'
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import type { DeliveryResult, NotificationReceiver } from '../../model/notifications/receiver.ts';
 import { redactDeep, createRedactor } from '../../model/text/redact.ts';
-import { deliverNotification, probeReceiver, type ReportHtmlLoader, type NotificationTransports } from '../../notifications/delivery.ts';
+import {
+  deliverNotification,
+  probeNotificationReceiver,
+  type HtmlRunReportLoader,
+  type NotificationTransports,
+} from '../../notifications/delivery.ts';
 
-export interface LoadedReceivers {
+export interface NotificationReceiverSet {
   /** Messages use this name for the local node until the cluster has been discovered. */
   readonly host: string;
   readonly receivers: readonly NotificationReceiver[];
@@ -23,16 +28,16 @@ export interface LoadedReceivers {
    *
    * @param renderReport Supplies the HTML report for mails about a paused or finished run.
    */
-  deliver(receiver: NotificationReceiver, message: NotificationMessage, renderReport?: ReportHtmlLoader): Promise<DeliveryResult>;
+  deliver(receiver: NotificationReceiver, message: NotificationMessage, renderReport?: HtmlRunReportLoader): Promise<DeliveryResult>;
   /** Tests the connection without sending a message. Returns the problem, with secrets removed, or `undefined` if there is none. */
   probe(receiver: NotificationReceiver): Promise<string | undefined>;
 }
 
-export function buildLoadedReceivers(
+export function createNotificationReceiverSet(
   { receivers, logins, problems, secrets }: ResolvedSecrets,
   post: NotificationTransports,
   host: string,
-): LoadedReceivers {
+): NotificationReceiverSet {
   const redact = createRedactor(secrets);
   return {
     host,
@@ -45,7 +50,7 @@ export function buildLoadedReceivers(
       return delivery.kind === 'delivered' ? delivery : { ...delivery, why: redact(delivery.why) };
     },
     probe: async (receiver) => {
-      const problem = await probeReceiver(receiver, post);
+      const problem = await probeNotificationReceiver(receiver, post);
       return problem === undefined ? undefined : redact(problem);
     },
   };
@@ -59,7 +64,11 @@ function redactMessage(message: NotificationMessage, redact: (text: string) => s
 }
 
 /** Probes the receivers, and returns every problem with its position in the configuration file. */
-export async function findReceiverProblems(loaded: LoadedReceivers, config: Config, file: string): Promise<readonly ConfigProblem[]> {
+export async function findReceiverProblems(
+  loaded: NotificationReceiverSet,
+  config: Config,
+  file: string,
+): Promise<readonly ConfigProblem[]> {
   const probeProblems = await Promise.all(
     loaded.receivers.map(async (receiver): Promise<readonly SecretProblem[]> => {
       const what = await loaded.probe(receiver);

@@ -4,17 +4,17 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../model/cluster/hold.ts';
-import { parsePageActionRequest, type RootOnlyFacts, type PageAction, type PageActionResult } from '../../web/page-actions.ts';
+import { parseWebUiActionRequest, type WebUiPrivilegedData, type WebUiAction, type WebUiActionResult } from '../../web/page-actions.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { summarizeRehearsalOutcome } from '../../report/rehearsal/rehearsal.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import type { CliActions, PageProcessHooks, PlanResult } from '../interfaces.ts';
-import { connectIgnoringWindows, approveSavedPlan } from '../commands/approve.ts';
-import { performIfAuthorized } from './page-authorization.ts';
+import type { CliActions, WebUiProcessHooks, PlanResult } from '../interfaces.ts';
+import { connectIgnoringMaintenanceWindows, approveSavedPlan } from '../commands/approve.ts';
+import { performPageActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runRehearseCommand } from '../commands/rehearse.ts';
-import { describeWhatResumeAccepts } from '../commands/resume.ts';
+import { listProblemsAcceptedByResume } from '../commands/resume.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
 
@@ -22,21 +22,21 @@ import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
 export async function handlePageActionRequest(
   session: CliSession,
   line: string,
-  login: PageProcessHooks['login'],
-): Promise<PageActionResult> {
-  const request = parsePageActionRequest(line);
+  login: WebUiProcessHooks['login'],
+): Promise<WebUiActionResult> {
+  const request = parseWebUiActionRequest(line);
   if (request === undefined) return { refused: 'the request is not a valid page action', next: 'reload the page' };
-  return performIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
+  return performPageActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
-async function performPageAction(session: CliSession, action: PageAction): Promise<PageActionResult> {
+async function performPageAction(session: CliSession, action: WebUiAction): Promise<WebUiActionResult> {
   switch (action.wish) {
     case 'resources':
       return { resources: await (await session.connectForControl()).listResources() };
     case 'facts':
       return { facts: await readFactsForPage(await session.connectForRecords(), session.environment.clock.now()) };
     case 'look':
-      await buildFreshPlan(await connectIgnoringWindows(session));
+      await buildFreshPlan(await connectIgnoringMaintenanceWindows(session));
       return { said: 'The plan is up to date' };
     case 'pause':
       return pause(session, action.run);
@@ -70,7 +70,7 @@ async function performPageAction(session: CliSession, action: PageAction): Promi
   }
 }
 
-async function readFactsForPage(actions: CliActions, atMs: number): Promise<RootOnlyFacts> {
+async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebUiPrivilegedData> {
   const [holds, others, approval, next, controlRequest] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
@@ -95,7 +95,7 @@ async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
   return actions.plan({ nodes: [], ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}) });
 }
 
-async function pause(session: CliSession, run: string): Promise<PageActionResult> {
+async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
   if (response === 'told') return { said: 'The run pauses once the current node is finished' };
@@ -107,7 +107,7 @@ async function pause(session: CliSession, run: string): Promise<PageActionResult
  * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem
  * that the user has not seen.
  */
-async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageAction, { wish: 'resume' }>): Promise<PageActionResult> {
+async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAction, { wish: 'resume' }>): Promise<WebUiActionResult> {
   const actions = await session.connect();
   // The service is checked first: if it is not active, the journal cannot change after it has been read.
   const isServiceActive = await actions.isServiceActive();
@@ -120,7 +120,7 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
       'read the new reason before you resume it',
     );
   await actions.startService({ nodes: [] });
-  return { said: ['The run continues', ...describeWhatResumeAccepts(state)].join('. ') };
+  return { said: ['The run continues', ...listProblemsAcceptedByResume(state)].join('. ') };
 }
 
 /**
@@ -129,7 +129,7 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
  *
  * @throws CommandRefusedError if the run may not start.
  */
-async function start(session: CliSession, digest: string): Promise<PageActionResult> {
+async function start(session: CliSession, digest: string): Promise<WebUiActionResult> {
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
@@ -149,7 +149,7 @@ function toStartRefusal({ what, seen, next }: Finding): CommandRefusedError {
   return new CommandRefusedError(`nothing was started: ${what}`, seen, next);
 }
 
-async function approve(session: CliSession, plan: string): Promise<PageActionResult> {
+async function approve(session: CliSession, plan: string): Promise<WebUiActionResult> {
   const actions = await session.connectForRecords();
   await approveSavedPlan(actions, plan);
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);

@@ -2,21 +2,21 @@
  * Checks the permissions for web UI actions. This code runs as root, and does not trust the web server process that forwards the requests.
  */
 import type { WebAccount } from '../../web/auth/login.ts';
-import { findMissingPrivileges, formatMissingPrivileges, getVisibility } from '../../web/auth/permissions.ts';
-import { getPlanScope, getRunScope, type PermissionScope } from '../../web/auth/scope.ts';
-import type { PageAction, PageActionResult, PageActionRequest } from '../../web/page-actions.ts';
-import type { PageProcessHooks } from '../interfaces.ts';
+import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility } from '../../web/auth/permissions.ts';
+import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from '../../web/auth/scope.ts';
+import type { WebUiAction, WebUiActionResult, WebUiActionRequest } from '../../web/page-actions.ts';
+import type { WebUiProcessHooks } from '../interfaces.ts';
 import { explainError } from '../error-messages.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
 /** Verifies the Proxmox VE login ticket, and calls `perform` on behalf of that user if the user has the required privileges. */
-export async function performIfAuthorized(
+export async function performPageActionIfAuthorized(
   session: CliSession,
-  { ticket, from, wish }: PageActionRequest,
-  verifyLogin: PageProcessHooks['login'],
-  perform: () => Promise<PageActionResult>,
-): Promise<PageActionResult> {
+  { ticket, from, wish }: WebUiActionRequest,
+  verifyLogin: WebUiProcessHooks['login'],
+  perform: () => Promise<WebUiActionResult>,
+): Promise<WebUiActionResult> {
   const login = await verifyLogin(ticket, from, async () => {
     try {
       return await (await session.connectForControl()).listResources();
@@ -29,7 +29,7 @@ export async function performIfAuthorized(
   if (login.kind !== 'person') return { refused: 'Proxmox VE did not accept your login', next: 'log in to Proxmox VE again' };
   const { name, permissions } = login.person;
   session.globals = { ...session.globals, caller: name };
-  let answer: PageActionResult;
+  let answer: WebUiActionResult;
   try {
     // Privileges on the whole cluster cover every scope, so an administrator's request does not depend on reading the plan or the journal.
     const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
@@ -47,14 +47,14 @@ export async function performIfAuthorized(
   return redactAnswer(session, answer, wish, login.person);
 }
 
-async function loadScope(session: CliSession, wish: PageAction): Promise<PermissionScope> {
-  if ('plan' in wish) return getPlanScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
+async function loadScope(session: CliSession, wish: WebUiAction): Promise<PermissionScope> {
+  if ('plan' in wish) return getPlanPermissionScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
   if (!('run' in wish)) return 'cluster';
   const state = await findNewestUnfinishedRun(await session.connectForControl());
-  return getRunScope(state?.run === wish.run ? state : undefined);
+  return getRunPermissionScope(state?.run === wish.run ? state : undefined);
 }
 
-function toRefusal(error: unknown): Extract<PageActionResult, { refused: string }> {
+function toRefusal(error: unknown): Extract<WebUiActionResult, { refused: string }> {
   const { what, seen, next } = explainError(error);
   return { refused: what, ...(seen === '' ? {} : { seen }), next };
 }
@@ -65,11 +65,11 @@ function toRefusal(error: unknown): Extract<PageActionResult, { refused: string 
  */
 function redactAnswer(
   session: CliSession,
-  answer: PageActionResult,
-  { wish }: PageAction,
+  answer: WebUiActionResult,
+  { wish }: WebUiAction,
   { name, permissions }: WebAccount,
-): PageActionResult {
-  if (getVisibility(permissions) === 'full') return answer;
+): WebUiActionResult {
+  if (getClusterVisibility(permissions) === 'full') return answer;
   if (!('refused' in answer)) return wish === 'resume' ? { said: 'The run continues' } : answer;
   session.printNotice(`Refused "${wish}" for ${name}: ${[answer.refused, answer.seen, answer.next].filter(Boolean).join('; ')}`);
   return {

@@ -10,14 +10,14 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import { getWebUiUrl, webUiPort, buildProxmoxWebUrl } from '../../model/network/address.ts';
 import { HttpRequestError, type Http } from '../../ports/http.ts';
 import { resolveHostnameQuery } from '../../stages/pve/clients/boot/next-boot.ts';
-import type { PageStatus } from '../interfaces.ts';
+import type { WebUiStatus } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors.ts';
 
 /** The first start can be slow, because the program has to be read from disk. */
 const pageStartTimeoutMs = 60_000;
 
 /** @param configuredUrl The `web_address` setting. */
-export async function readPageStatus(localShell: HostShell, configuredUrl: string): Promise<PageStatus> {
+export async function readWebUiStatus(localShell: HostShell, configuredUrl: string): Promise<WebUiStatus> {
   return { state: await runQuery(localShell, webUiStateQuery), address: getWebUiUrl(await resolveProxmoxUrl(localShell, configuredUrl)) };
 }
 
@@ -26,7 +26,7 @@ export async function readPageStatus(localShell: HostShell, configuredUrl: strin
  *
  * @throws CommandRefusedError if the page does not work. It is turned off again in that case.
  */
-export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<PageStatus> {
+export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<WebUiStatus> {
   const next = 'check the log: journalctl -b -u "proxroll-page*"; then repeat the command';
   try {
     await enableWebUi(localShell);
@@ -44,7 +44,7 @@ export async function turnPageOn(localShell: HostShell, http: Http, configuredUr
     await disableWebUi(localShell);
     throw new CommandRefusedError('the page does not answer, so it was turned off again', failure, next);
   }
-  const [facts, rule] = await Promise.all([readPageStatus(localShell, configuredUrl), suggestFirewallRule(localShell)]);
+  const [facts, rule] = await Promise.all([readWebUiStatus(localShell, configuredUrl), suggestFirewallRule(localShell)]);
   return { ...facts, ...omitUndefined({ rule, silence: await probePage(http, facts.address) }) };
 }
 

@@ -59,7 +59,7 @@ export async function discoverAndPlan(
       '',
       'use only one of the two options',
     );
-  const scope = await buildStartCheckScope(runtime, nodes);
+  const scope = await buildPreflightCheckScope(runtime, nodes);
   const holdFindings = await listClusterHoldFindings(runtime);
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
@@ -83,7 +83,7 @@ export async function listClusterHoldFindings({ ports: { shell, clock } }: Runti
 }
 
 /** The scope includes the temporary changes of an unfinished run, so that the checks do not report them as blockers. */
-export async function buildStartCheckScope(runtime: Runtime, only: readonly string[]) {
+export async function buildPreflightCheckScope(runtime: Runtime, only: readonly string[]) {
   const unfinished = await findReadableUnfinishedRun(runtime);
   return {
     when: 'start' as const,

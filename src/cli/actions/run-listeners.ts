@@ -4,14 +4,14 @@ import type { JournalEntry } from '../../model/run/event.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
-import { buildUpcomingRunMessage } from '../../notifications/upcoming-run-message.ts';
+import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
 import {
-  buildRunBlockedMessage,
-  buildRunFailedMessage,
-  buildEventMessage,
-  buildStillPausedMessage,
+  buildRunBlockedNotification,
+  buildRunFailedNotification,
+  buildJournalEventNotification,
+  buildStillPausedNotification,
 } from '../../notifications/run-messages.ts';
-import { addMessageLinks } from '../../notifications/message-facts.ts';
+import { addNotificationLinks } from '../../notifications/message-facts.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
@@ -38,11 +38,11 @@ export function createNotificationListener(
   let origin: { readonly cluster: string; readonly host: string; readonly run?: string } = { cluster: '', host };
   let pause: { readonly entry: JournalEntry; state: RunState; readonly sent: AbortController } | undefined;
   const notify = (message: NotificationMessage | undefined) =>
-    message === undefined ? undefined : send(addMessageLinks(message, baseUrl, hasPage));
+    message === undefined ? undefined : send(addNotificationLinks(message, baseUrl, hasPage));
   const notifyPause = () => {
     if (pause === undefined || pause.sent.signal.aborted) return;
     pause.sent.abort();
-    notify(buildEventMessage(pause.entry, pause.state));
+    notify(buildJournalEventNotification(pause.entry, pause.state));
   };
   const onClusterState = (clusterState: ClusterState) => {
     const { membership, ownNode } = clusterState;
@@ -54,23 +54,23 @@ export function createNotificationListener(
     onEvent: (entry, state) => {
       origin = { cluster: state.cluster, host: state.node, run: state.run };
       if (pause !== undefined) pause.state = state;
-      if (entry.event.type !== 'run.paused') return notify(buildEventMessage(entry, state));
+      if (entry.event.type !== 'run.paused') return notify(buildJournalEventNotification(entry, state));
       pause = { entry, state, sent: new AbortController() };
       void clock.sleep(pauseMessageDelayMs, pause.sent.signal).then(notifyPause);
     },
     onEnd: (outcome) => {
       notifyPause();
-      if (outcome.kind === 'blocked') notify(buildRunBlockedMessage(origin, clock.now(), outcome.findings));
-      if (outcome.kind === 'busy') notify(buildRunBlockedMessage(origin, clock.now(), outcome.holder));
+      if (outcome.kind === 'blocked') notify(buildRunBlockedNotification(origin, clock.now(), outcome.findings));
+      if (outcome.kind === 'busy') notify(buildRunBlockedNotification(origin, clock.now(), outcome.holder));
     },
     onUpcomingRun: (run, clusterState) => {
       onClusterState(clusterState);
-      notify(buildUpcomingRunMessage(origin, clock.now(), run));
+      notify(buildUpcomingRunNotification(origin, clock.now(), run));
     },
-    onOperatorNeeded: (state) => notify(buildStillPausedMessage(state, clock.now())),
+    onOperatorNeeded: (state) => notify(buildStillPausedNotification(state, clock.now())),
     onError: (error) => {
       notifyPause();
-      notify(buildRunFailedMessage(origin, clock.now(), error instanceof Error ? error.message : String(error)));
+      notify(buildRunFailedNotification(origin, clock.now(), error instanceof Error ? error.message : String(error)));
     },
     waitForPending: () => notifier.flush(flushTimeoutMs),
     flush: (isUrgent) => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs),

@@ -6,7 +6,7 @@ import { describePlanDifferences, computePlanDigest } from '../../model/plan/pla
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';
-import { formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 
@@ -59,7 +59,7 @@ export async function approveSavedPlan(actions: CliActions, digest: string): Pro
 }
 
 /** Connects without the maintenance windows, because they do not matter for a plan that is executed later. */
-export async function connectIgnoringWindows(session: CliSession): Promise<CliActions> {
+export async function connectIgnoringMaintenanceWindows(session: CliSession): Promise<CliActions> {
   return session.environment.connect(session.globals, { ...(await session.config()), windows: [] }, 'cluster');
 }
 
@@ -71,8 +71,11 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
       '',
       'pass the digest (proxroll approve DIGEST), or add --yes',
     );
-  const actions = await connectIgnoringWindows(session);
-  const { findings, plan } = await actions.plan({ nodes: [], onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)) });
+  const actions = await connectIgnoringMaintenanceWindows(session);
+  const { findings, plan } = await actions.plan({
+    nodes: [],
+    onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
+  });
   session.printNotice(formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns('')));
   if (isEmptyPlan(plan) || (!yes && !(await session.confirm('Approve this plan for the timer?')))) {
     session.printNotice('Nothing was approved.');
@@ -82,7 +85,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
 }
 
 /** Returns the stored approval, if any. If the approval does not cover this plan, the result also describes the differences. */
-export async function previewApproval(
+export async function getPlanApprovalStatus(
   actions: CliActions,
   config: Pick<Config, 'moved_packages'>,
   plan: Plan,

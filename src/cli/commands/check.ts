@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { isBlockingFinding } from '../../model/run/finding.ts';
-import { sortBySeverity, formatFindings } from '../../report/plan/findings.ts';
+import { sortFindingsBySeverity, formatFindings } from '../../report/plan/findings.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { Exit } from '../exit-codes.ts';
 import type { CliSession } from '../session.ts';
@@ -17,7 +17,7 @@ export function addCheckCommand(program: Command, session: CliSession): void {
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...result.findings];
       const blocked = findings.some(isBlockingFinding);
-      if (json) session.printJson({ blocked, findings: sortBySeverity(findings) });
+      if (json) session.printJson({ blocked, findings: sortFindingsBySeverity(findings) });
       else
         session.print(
           formatFindings(findings, session.textOptions(), formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''))),

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
-import type { Explanation } from '../../model/run/finding.ts';
+import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import { pauseExplanations } from '../../report/status/pause-explanations.ts';
 import { wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
 import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
@@ -44,7 +44,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
 }
 
 /** Returns the explanations of all checks, then of all pauses, then of the exit codes. */
-export function getExplanationsByCode(): ReadonlyMap<string, Explanation> {
+export function getExplanationsByCode(): ReadonlyMap<string, ProblemCodeExplanation> {
   const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
   return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);
 }

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { listUnifiControllers, type SshMachine, listSshMachines } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { parseHostAndPort, formatKnownHostsName, formatHttpsOrigin } from '../../model/network/address.ts';
-import type { MachineKeys } from '../../ports/machine-keys.ts';
+import type { MachineTrustStore } from '../../ports/machine-keys.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 
@@ -90,7 +90,7 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
 }
 
 /** @throws CommandRefusedError if the controller does not answer. */
-async function findControllerTarget(name: string, config: Config, keys: MachineKeys): Promise<TrustTarget | undefined> {
+async function findControllerTarget(name: string, config: Config, keys: MachineTrustStore): Promise<TrustTarget | undefined> {
   const [controllerName, controller] = listUnifiControllers(config).find(([candidate, { host }]) => [candidate, host].includes(name)) ?? [];
   if (controllerName === undefined || controller === undefined) return undefined;
   const address = formatHttpsOrigin(controller);
@@ -119,7 +119,7 @@ function formatSshLogin({ user, address, port }: SshMachine): string {
 }
 
 /** @throws CommandRefusedError if the name matches no machine or several, or if the machine does not answer. */
-async function getMachineTarget(name: string, config: Config, keys: MachineKeys): Promise<TrustTarget> {
+async function getMachineTarget(name: string, config: Config, keys: MachineTrustStore): Promise<TrustTarget> {
   // Any IP address may be a UniFi device, because only the controller knows the addresses of its devices.
   const logins = isIP(name) === 0 ? [] : listUnifiControllers(config).flatMap(([, { ssh }]) => ssh ?? []);
   const all: readonly SshMachine[] = [

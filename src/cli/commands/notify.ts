@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import { needsOperator, requiresApproval } from '../../gates/admission.ts';
+import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatHoldStatus } from '../../model/cluster/hold.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
-import { buildTestMessage } from '../../notifications/run-messages.ts';
+import { buildTestNotification } from '../../notifications/run-messages.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
-import { advanceNoticeMs } from '../../engine/planning/advance-notice.ts';
+import { runAnnouncementLeadTimeMs } from '../../engine/planning/advance-notice.ts';
 import { getConfiguredWindowStatus } from '../../engine/safety/time-left.ts';
-import { previewApproval } from './approve.ts';
+import { getPlanApprovalStatus } from './approve.ts';
 import { Exit } from '../exit-codes.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
@@ -52,7 +52,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
         );
       const { environment } = session;
       const loaded = await environment.loadReceivers(config);
-      const message = buildTestMessage(loaded.host, environment.clock.now());
+      const message = buildTestNotification(loaded.host, environment.clock.now());
       const results = await Promise.all(
         known
           .filter((name) => names.length === 0 || names.includes(name))
@@ -86,20 +86,20 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const { startsMs, isAnnounced } = next;
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
-  if (remainingMs > advanceNoticeMs) return `${start}; its plan will be sent a day before`;
+  if (remainingMs > runAnnouncementLeadTimeMs) return `${start}; its plan will be sent a day before`;
   if (isAnnounced) return `${start}; it has already been announced, or there was nothing to announce`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
-  const isNew = blockingRun === undefined || blockingRun.state === undefined || needsOperator(blockingRun.state);
+  const isNew = blockingRun === undefined || blockingRun.state === undefined || pausedRunNeedsOperator(blockingRun.state);
   const { findings, plan, snapshot } = await actions.plan({
     nodes: [],
     ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
-  if (transientBlockers.length > 0 && remainingMs > advanceNoticeMs / 2)
+  if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
     return `${start}; its plan will be sent later, because at the moment ${transientBlockers[0]?.what ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
@@ -111,7 +111,8 @@ async function announceNextRun(session: CliSession): Promise<string> {
     ...(closed ? [noOpenWindowFinding] : []),
     ...findings.filter((finding) => !transientBlockers.includes(finding)),
   ];
-  const approval = isNew && requiresApproval({ kind: 'timer' }, config) ? { approval: await previewApproval(actions, config, plan) } : {};
+  const approval =
+    isNew && triggerRequiresPlanApproval({ kind: 'timer' }, config) ? { approval: await getPlanApprovalStatus(actions, config, plan) } : {};
   const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
   await actions.announceRun(startsMs, { run, snapshot });
   await actions.flushListeners();

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { PageStatus } from '../interfaces.ts';
+import type { WebUiStatus } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import { handlePageActionRequest } from '../actions/page-actions.ts';
@@ -54,7 +54,7 @@ export function addPageCommand(program: Command, session: CliSession): void {
 }
 
 /** @param isGuessed True if `web_address` is not configured, so that the host name in the address is a guess. */
-function formatPageOnMessage({ address, silence: failure, rule }: PageStatus, isGuessed: boolean): string {
+function formatPageOnMessage({ address, silence: failure, rule }: WebUiStatus, isGuessed: boolean): string {
   const advice = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
   return [
     `The page is on: ${address}`,

@@ -4,13 +4,13 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import { sortBySeverity } from '../../report/plan/findings.ts';
+import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { Exit } from '../exit-codes.ts';
 import { readFileArgument } from '../file-arguments.ts';
 import { hasJsonOption, addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
-import { formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
@@ -45,13 +45,14 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
   const blockingRun = await findBlockingRun(actions);
   // Package lists are not refreshed while a run is unfinished, because that run refreshes them itself.
   const refreshOption =
-    blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatRefreshNotice(machines)) } : {};
+    blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatPackageListRefreshNotice(machines)) } : {};
   const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
   const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
   const blocked = findings.some(isBlockingFinding);
   const digest = computePlanDigest(plan);
-  if (json) session.printJson({ digest, blocked, findings: sortBySeverity(findings), plan, ...omitUndefined({ changes: changelogs }) });
+  if (json)
+    session.printJson({ digest, blocked, findings: sortFindingsBySeverity(findings), plan, ...omitUndefined({ changes: changelogs }) });
   else {
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));

@@ -19,7 +19,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         return;
       }
       if (!(await actions.isServiceActive())) {
-        for (const text of describeWhatResumeAccepts(state)) session.printNotice(text);
+        for (const text of listProblemsAcceptedByResume(state)) session.printNotice(text);
         await actions.startService({ nodes: [] });
       }
       session.exit = await watchRun(session, actions, session.environment.err, json === true);
@@ -27,7 +27,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
 }
 
 /** Lists the problems that resuming accepts. The run does not pause for them again. */
-export function describeWhatResumeAccepts({ phase, paused, guests }: RunState): readonly string[] {
+export function listProblemsAcceptedByResume({ phase, paused, guests }: RunState): readonly string[] {
   if (phase !== 'paused' || paused === undefined) return [];
   const getTitle = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
   const { kernelErrors = [], guestsDown = [] } = paused;

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { loadConfig } from '../../config/load.ts';
+import { parseConfigText } from '../../config/load.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -14,7 +14,7 @@ import { Exit } from '../exit-codes.ts';
 import { watchRun } from '../watch-run.ts';
 import { addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
-import { buildPlanChangedError, formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
@@ -90,7 +90,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
   }
   const { findings, plan } = await actions.plan({
     nodes: node,
-    onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)),
+    onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
   // This early check only avoids starting a run that would be refused. The service repeats the check once it holds the cluster lock.
@@ -137,7 +137,7 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
   });
   const added = `${currentText === '' || currentText.endsWith('\n') ? '' : '\n'}# Guests that proxroll shuts down while their node reboots.\n${lines.join('\n')}\n`;
   // Appending can make the file invalid, for example if it already has the same key.
-  if ('problems' in loadConfig(`${currentText}${added}`, file)) return false;
+  if ('problems' in parseConfigText(`${currentText}${added}`, file)) return false;
   const { width } = session.textOptions();
   const isOne = stuckGuestFindings.length === 1 && stuckGuestFindings[0]?.guests === undefined;
   const them = isOne ? 'it' : 'them';

@@ -11,13 +11,13 @@ export function addWhyNotCommand(program: Command, session: CliSession): void {
     .argument('[on]', 'a node, a VMID or a guest name; if omitted, explain everything that is skipped')
     .option('--json', 'print the reasons as JSON')
     .action(async (subject: string | undefined, { json }: { json?: true }) => {
-      const { explainWhyNot } = await import('../../stages/pve/plan/why-not.ts');
+      const { explainWhyNotPatchedOrMoved } = await import('../../stages/pve/plan/why-not.ts');
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
-      const reasons = explainWhyNot(subject, { ...planned, findings }, config);
+      const reasons = explainWhyNotPatchedOrMoved(subject, { ...planned, findings }, config);
       if (reasons === undefined)
         throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');
       if (json) session.printJson({ reasons });

@@ -2,8 +2,8 @@
 import { isValidPackageName } from '../../model/text/untrusted-text.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
-import { mutatingCommand, readOnlyCommand, assertNotOption, splitArgv, commandTimeoutsMs } from '../core/command.ts';
-import { nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import { mutatingCommand, readOnlyCommand, assertNotCliOption, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../core/query.ts';
 
 /** Refreshes the package lists, and fails if any repository fails. It is safe to repeat. */
 export function aptUpdateArgv(): Argv {
@@ -79,7 +79,7 @@ export const configuredRepositoriesQuery: Query<readonly RepositoryFacts[]> = te
   (text, source) => parseRepositories(text, source, () => ({})),
 );
 
-export function mergeRepositoryLists(
+export function mergeConfiguredAndFetchedRepositories(
   configured: readonly RepositoryFacts[],
   fetched: readonly RepositoryFacts[],
 ): readonly RepositoryFacts[] {
@@ -89,13 +89,13 @@ export function mergeRepositoryLists(
 
 function parseRepositories(
   text: string,
-  source: OutputOrigin,
+  source: CommandOutputOrigin,
   releaseInfo: (trusted: string, origin: string) => Pick<RepositoryFacts, 'trusted' | 'origin'>,
 ): readonly RepositoryFacts[] {
   const repositories = nonEmptyLines(text).map((line): RepositoryFacts => {
     const [uri, release, component, trusted, ...origin] = line.split('|');
     if (uri === undefined || uri === '' || release === undefined || component === undefined || trusted === undefined || origin.length === 0)
-      throw unparsableOutput(source, 'a repository', line);
+      throw createUnparsableOutputError(source, 'a repository', line);
     const [suite = '', codename = ''] = release.split(' ').map(emptyIfUnexpanded);
     const codenameField = codename === '' || codename === suite ? {} : { codename };
     // A flat repository has no component, so apt prints the unexpanded field name.
@@ -121,7 +121,7 @@ export const heldPackagesQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const names = nonEmptyLines(text).map((line) => line.trim());
     const invalid = names.find((name) => !isValidPackageName(name));
-    if (invalid !== undefined) throw unparsableOutput(source, 'a package name', invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, 'a package name', invalid);
     return names.sort();
   },
 );
@@ -166,7 +166,7 @@ export function aptInstallArgv(name: string, reinstall = false): Argv {
     '--no-remove',
     ...(reinstall ? ['--reinstall'] : []),
     'install',
-    assertNotOption(name),
+    assertNotCliOption(name),
   ];
 }
 
@@ -189,19 +189,19 @@ export function distUpgradeArgv(mode: 'everything' | 'download-only', chosen?: r
     ...(reinstall.length === 0 ? [] : ['--reinstall']),
     ...(chosen === undefined && reinstall.length === 0 ? [] : keepAutoMarkOptions),
     ...(chosen === undefined
-      ? ['dist-upgrade', ...reinstall.map(assertNotOption)]
-      : buildOnlyUpgradeArgs([...new Set([...chosen, ...reinstall])])),
+      ? ['dist-upgrade', ...reinstall.map(assertNotCliOption)]
+      : buildAptOnlyUpgradeArgs([...new Set([...chosen, ...reinstall])])),
   ];
 }
 
 /** Upgrades only packages that are already installed, plus any new dependencies they need. */
-export function buildOnlyUpgradeArgs(chosen: readonly string[]): readonly string[] {
-  return ['--only-upgrade', 'install', ...chosen.map(assertNotOption)];
+export function buildAptOnlyUpgradeArgs(chosen: readonly string[]): readonly string[] {
+  return ['--only-upgrade', 'install', ...chosen.map(assertNotCliOption)];
 }
 
 /** Removes packages but keeps their configuration files. */
 export function aptRemoveArgv(names: readonly string[]): Argv {
-  return [...splitArgv('apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 remove'), ...names.map(assertNotOption)];
+  return [...splitArgv('apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 remove'), ...names.map(assertNotCliOption)];
 }
 
 /** Removes downloaded archives that no repository offers any more. */

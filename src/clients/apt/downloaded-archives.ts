@@ -4,13 +4,13 @@
  */
 import { isSecurityUpdate, type PackageSet } from '../../model/packages/package-set.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../core/query.ts';
+import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 
 /** Maps a file name such as `openssl_3.5.1-1+deb13u1_amd64.deb` to a time in milliseconds since the epoch. */
-export type ArchivePublishTimes = Readonly<Record<string, number>>;
+export type DebPublishTimes = Readonly<Record<string, number>>;
 
 /** apt sets each file's modification time from the `Last-Modified` header (seen with apt 2.6). */
-export const archivePublishTimesQuery: Query<ArchivePublishTimes> = textQuery(
+export const debPublishTimesQuery: Query<DebPublishTimes> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'find', '/var/cache/apt/archives', '-maxdepth', '1', '-name', '*.deb', '-printf', '%f\\t%T@\\n'),
   (text, source) =>
     Object.fromEntries(
@@ -18,14 +18,14 @@ export const archivePublishTimesQuery: Query<ArchivePublishTimes> = textQuery(
         const [name, time] = line.split('\t');
         const seconds = Number(time);
         if (name === undefined || name === '' || time === undefined || !Number.isFinite(seconds))
-          throw unparsableOutput(source, 'an archive', line);
+          throw createUnparsableOutputError(source, 'an archive', line);
         return [name, Math.round(seconds * 1000)];
       }),
     ),
 );
 
 /** Returns when the oldest security fix in the set was published, or `undefined` if no security fix has been downloaded. */
-export function findOldestSecurityFixMs(set: PackageSet, archives: ArchivePublishTimes): number | undefined {
+export function findOldestSecurityFixPublishedAtMs(set: PackageSet, archives: DebPublishTimes): number | undefined {
   const times = set.changes.filter(isSecurityUpdate).flatMap(({ name, to }) => {
     // apt writes the colon of an epoch as %3a.
     const start = `${name.split(':')[0] ?? name}_${to.replaceAll(':', '%3a')}_`;

@@ -1,6 +1,6 @@
 /** Queries dpkg for installed and partly installed packages. */
-import { assertNotOption, readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../core/query.ts';
+import { assertNotCliOption, readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
@@ -45,7 +45,7 @@ export function formatDpkgAudit(audit: string): string {
   return [...groups, ...(others.length === 0 ? [] : [`not fully installed: ${others.join(', ')}`])].join('; ');
 }
 
-export function listAuditedPackages(audit: string): readonly string[] {
+export function listPackagesInDpkgAudit(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, () => true);
 }
 
@@ -90,7 +90,7 @@ function listPackagesUnderHeading(audit: string, matchesHeading: (heading: strin
  * Lists new versions of configuration files that were saved next to the administrator's modified ones, as sorted `PATH CTIME` lines. The
  * time reveals when a file is written again. Source: `man dpkg` (confold), `man ucf`.
  */
-export const keptConffilesQuery: Query<readonly string[]> = textQuery(
+export const unmergedConffilesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.dpkg,
     ...splitArgv('find /etc -xdev -type f ( -name *.dpkg-dist -o -name *.ucf-dist ) -printf'),
@@ -99,7 +99,7 @@ export const keptConffilesQuery: Query<readonly string[]> = textQuery(
   (text, source) =>
     nonEmptyLines(text)
       .map((line) => {
-        if (!/^\/etc\/.* \d+(\.\d+)?$/.test(line)) throw unparsableOutput(source, 'a file', line);
+        if (!/^\/etc\/.* \d+(\.\d+)?$/.test(line)) throw createUnparsableOutputError(source, 'a file', line);
         return line;
       })
       .sort(),
@@ -110,14 +110,14 @@ export const keptConffilesQuery: Query<readonly string[]> = textQuery(
  *
  * @param paths Absolute paths, which may contain `*` wildcards.
  */
-export function owningPackagesQuery(paths: readonly string[]): Query<readonly string[]> {
+export function packagesOwningFilesQuery(paths: readonly string[]): Query<readonly string[]> {
   return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '--search', ...paths.map(assertNotOption)),
+    readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '--search', ...paths.map(assertNotCliOption)),
     ({ exitCode, stdout }, source, fail) => {
       if (exitCode > 1) throw fail();
       const owners = nonEmptyLines(stdout).flatMap((line) => {
         if (/^(diversion by|local diversion) /.test(line)) return [];
-        const [names] = matchOrThrow(line, /^(\S+(?:, \S+)*): \//, 'a file and its packages', source);
+        const [names] = matchOutputOrThrow(line, /^(\S+(?:, \S+)*): \//, 'a file and its packages', source);
         return names.split(', ').map(stripArchitecture);
       });
       return [...new Set(owners)].sort();
@@ -132,7 +132,7 @@ export type PackageInstallTimes = Readonly<Record<string, number>>;
  * Upgrading one of these packages requires a reboot. Kernels are not listed, because they are checked by comparing the running kernel with
  * the one that would boot.
  */
-export const rebootPackagePatterns = [
+export const rebootRequiringPackagePatterns = [
   'intel-microcode',
   'amd64-microcode',
   'pve-firmware',
@@ -146,7 +146,9 @@ export const rebootPackagePatterns = [
 ] as const;
 
 export function packageNeedsReboot(name: string): boolean {
-  return rebootPackagePatterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
+  return rebootRequiringPackagePatterns.some((pattern) =>
+    pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern,
+  );
 }
 
 /**
@@ -159,7 +161,7 @@ export function packageInstallTimesQuery(names: readonly string[]): Query<Packag
   return textQuery(readOnlyCommand(commandTimeoutsMs.dpkg, 'find', '/var/lib/dpkg/info', ...findArgs), (text, source) =>
     Object.fromEntries(
       nonEmptyLines(text).map((line) => {
-        const [name, seconds] = matchOrThrow(
+        const [name, seconds] = matchOutputOrThrow(
           line,
           /^([a-z0-9][a-z0-9.+-]*?)(?::[a-z0-9-]+)?\.list (\d+(?:\.\d+)?)$/,
           'a list of files',
@@ -171,7 +173,7 @@ export function packageInstallTimesQuery(names: readonly string[]): Query<Packag
   );
 }
 
-export const rebootPackageInstallTimesQuery = packageInstallTimesQuery(rebootPackagePatterns);
+export const rebootRequiringPackageInstallTimesQuery = packageInstallTimesQuery(rebootRequiringPackagePatterns);
 
 /**
  * Lists the packages that were installed or upgraded since the machine booted. The install times and `nowMs` must both come from the
@@ -204,14 +206,14 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n'),
   (text, source) => {
     const lines = nonEmptyLines(text);
-    if (lines.length === 0) throw unparsableOutput(source, 'the package list', text);
+    if (lines.length === 0) throw createUnparsableOutputError(source, 'the package list', text);
     const versions = lines.flatMap((line): [string, string][] => {
       const [status, name, version] = line.split('\t');
       if (status === undefined || !/^[a-z][a-zA-Z]/.test(status) || name === undefined || name === '' || version === undefined)
-        throw unparsableOutput(source, 'a package', line);
+        throw createUnparsableOutputError(source, 'a package', line);
       // In the second status letter, `n` means not installed and `c` means that only configuration files remain.
       if (/^.[nc]/.test(status)) return [];
-      if (!isValidPackageChange({ name, to: version })) throw unparsableOutput(source, "a package's name and version", line);
+      if (!isValidPackageChange({ name, to: version })) throw createUnparsableOutputError(source, "a package's name and version", line);
       return [[name, version]];
     });
     return Object.fromEntries(versions);
@@ -219,7 +221,7 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
 );
 
 /** The versions of these packages decide whether two nodes are compatible. */
-export const compatibilityPackages = [
+export const clusterCompatibilityPackages = [
   'ceph-common',
   'corosync',
   'lxc-pve',
@@ -232,9 +234,9 @@ export const compatibilityPackages = [
   'qemu-server',
 ] as const;
 
-export function pickCompatibilityVersions(installed: InstalledVersions): InstalledVersions {
+export function pickClusterCompatibilityVersions(installed: InstalledVersions): InstalledVersions {
   return Object.fromEntries(
-    compatibilityPackages.flatMap((name) => {
+    clusterCompatibilityPackages.flatMap((name) => {
       const version = installed[name];
       return version === undefined ? [] : [[name, version]];
     }),

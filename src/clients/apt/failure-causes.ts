@@ -23,7 +23,7 @@ export function findPackageFailureCauses(lines: readonly string[]): readonly str
 }
 
 /** Returns the log's last line if it shows dpkg starting on a package, which happens when dpkg is killed. */
-export function findPackageInProgress(lines: readonly string[]): readonly string[] {
+export function findInterruptedDpkgLine(lines: readonly string[]): readonly string[] {
   return lines.slice(-1).filter((line) => packageStartPattern.test(line));
 }
 

@@ -7,8 +7,8 @@ import type { QueryResult } from '../../model/query-result.ts';
 import { heldPackagesQuery, configuredRepositoriesQuery, fetchedRepositoriesQuery } from './apt-get.ts';
 import { upgradeSimulationQuery } from './simulation.ts';
 import { readOnlyCommand, splitArgv, commandTimeoutsMs, type HostShell } from '../core/command.ts';
-import { dpkgAuditQuery, installedPackagesQuery, rebootPackageInstallTimesQuery } from './dpkg.ts';
-import { runQueries, nonEmptyLines, textQuery, unparsableOutput, type Query, type QueryResults } from '../core/query.ts';
+import { dpkgAuditQuery, installedPackagesQuery, rebootRequiringPackageInstallTimesQuery } from './dpkg.ts';
+import { runQueries, nonEmptyLines, textQuery, createUnparsableOutputError, type Query, type QueryResults } from '../core/query.ts';
 
 /**
  * Returns a fingerprint that changes whenever a package, package list, hold or apt setting changes. It consists of each file's inode and
@@ -26,7 +26,7 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
   (text, source) => {
     const files = [...nonEmptyLines(text)].sort();
     const invalid = files.length === 0 ? text : files.find((line) => !/^\d+ \d+\.\d+$/.test(line));
-    if (invalid !== undefined) throw unparsableOutput(source, "the list of apt's files", invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, "the list of apt's files", invalid);
     return files.join('\n');
   },
 );
@@ -38,7 +38,7 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
 export const packageStateQueries = {
   aptFiles: aptFilesFingerprintQuery,
   installed: installedPackagesQuery,
-  installTimes: rebootPackageInstallTimesQuery,
+  installTimes: rebootRequiringPackageInstallTimesQuery,
   dpkgAudit: dpkgAuditQuery,
   aptHolds: heldPackagesQuery,
   configured: configuredRepositoriesQuery,

@@ -2,10 +2,17 @@
 import { isValidPackageChange, isValidPackageName } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
-import { buildOnlyUpgradeArgs, skipPhasedUpdatesOptions } from './apt-get.ts';
+import { buildAptOnlyUpgradeArgs, skipPhasedUpdatesOptions } from './apt-get.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
-import { CommandFailedError, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../core/command.ts';
-import { rawQuery, matchOrThrow, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import { CommandFailedError, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';
+import {
+  rawQuery,
+  matchOutputOrThrow,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+  type CommandOutputOrigin,
+} from '../core/query.ts';
 
 /** A simulation does not take apt's lock, so it can run at any time. */
 export const upgradeSimulationQuery: Query<PackageSet> = dependencyResolutionQuery(
@@ -16,7 +23,7 @@ export const upgradeSimulationQuery: Query<PackageSet> = dependencyResolutionQue
 /** @param chosen The packages to upgrade, as `name=version`. */
 export function partialUpgradeSimulationQuery(chosen: readonly string[]): Query<PackageSet> {
   return dependencyResolutionQuery(
-    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, ...buildOnlyUpgradeArgs(chosen)),
+    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, ...buildAptOnlyUpgradeArgs(chosen)),
     (text, source) => ({
       ...parseAptSimulation(text, source),
       chosen,
@@ -35,7 +42,10 @@ class UnmetDependenciesError extends CommandFailedError {
 
 const maxConflicts = 5;
 
-function dependencyResolutionQuery(command: ShellCommand, parse: (text: string, source: OutputOrigin) => PackageSet): Query<PackageSet> {
+function dependencyResolutionQuery(
+  command: ShellCommand,
+  parse: (text: string, source: CommandOutputOrigin) => PackageSet,
+): Query<PackageSet> {
   return rawQuery(command, (result, source, fail) => {
     if (result.exitCode === 0) return parse(result.stdout, source);
     const conflicts = parseConflicts(result.stdout);
@@ -73,7 +83,7 @@ export function unusedPackagesQuery(kept: readonly string[] = []): Query<Package
 
 export function removalSimulationQuery(names: readonly string[]): Query<PackageSet> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', 'remove', ...names.map(assertNotOption)),
+    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', 'remove', ...names.map(assertNotCliOption)),
     parseAptSimulation,
   );
 }
@@ -82,21 +92,27 @@ export function removalSimulationQuery(names: readonly string[]): Query<PackageS
  * Returns how many bytes an upgrade has to download, excluding cached archives. It does not take apt's lock. Source: `man apt-get`
  * (--print-uris), seen with apt 2.6.
  */
-export const downloadSizeQuery: Query<number> = textQuery(
+export const upgradeDownloadSizeQuery: Query<number> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '--print-uris', ...skipPhasedUpdatesOptions, 'dist-upgrade'),
   parseDownloadSize,
 );
 
 /** @param chosen The packages to upgrade, as `name=version`. */
-export function partialDownloadSizeQuery(chosen: readonly string[]): Query<number> {
+export function partialUpgradeDownloadSizeQuery(chosen: readonly string[]): Query<number> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '--print-uris', ...skipPhasedUpdatesOptions, ...buildOnlyUpgradeArgs(chosen)),
+    readOnlyCommand(
+      commandTimeoutsMs.aptSimulate,
+      'apt-get',
+      '--print-uris',
+      ...skipPhasedUpdatesOptions,
+      ...buildAptOnlyUpgradeArgs(chosen),
+    ),
     parseDownloadSize,
   );
 }
 
 /** apt prints one `'URL' FILE BYTES HASH` line per archive. Their sum is checked against apt's own total, which is rounded. */
-function parseDownloadSize(text: string, source: OutputOrigin): number {
+function parseDownloadSize(text: string, source: CommandOutputOrigin): number {
   parseSummary(text, source);
   const sizes = text
     .split('\n')
@@ -104,7 +120,7 @@ function parseDownloadSize(text: string, source: OutputOrigin): number {
     .filter((line) => line.startsWith("'") && !line.startsWith("'file:"))
     .map((line) => {
       const bytes = /^'[^']+' \S+ (\d+)( |$)/.exec(line)?.[1];
-      if (bytes === undefined) throw unparsableOutput(source, 'an archive', line);
+      if (bytes === undefined) throw createUnparsableOutputError(source, 'an archive', line);
       return Number(bytes);
     });
   const sum = sizes.reduce((all, bytes) => all + bytes, 0);
@@ -112,7 +128,11 @@ function parseDownloadSize(text: string, source: OutputOrigin): number {
   if (number === undefined && sizes.length === 0) return 0;
   const reportedBytes = Number(number?.replaceAll(',', '')) * 1000 ** ' kMGT'.indexOf(unit === '' ? ' ' : (unit ?? ''));
   if (!(Math.abs(reportedBytes - sum) <= reportedBytes * 0.06))
-    throw unparsableOutput(source, 'the sizes of the archives', `${sum} bytes, but its summary says ${number ?? 'nothing'} ${unit ?? ''}B`);
+    throw createUnparsableOutputError(
+      source,
+      'the sizes of the archives',
+      `${sum} bytes, but its summary says ${number ?? 'nothing'} ${unit ?? ''}B`,
+    );
   return sum;
 }
 
@@ -121,40 +141,40 @@ function parseDownloadSize(text: string, source: OutputOrigin): number {
  *
  * @throws UnparsableOutputError if they disagree.
  */
-export function parseAptSimulation(text: string, source: OutputOrigin): PackageSet {
+export function parseAptSimulation(text: string, source: CommandOutputOrigin): PackageSet {
   const lines = text.split('\n');
   const changes = lines.flatMap((line) => (line.startsWith('Inst ') ? [parseInstLine(line, source)] : []));
   const removals = lines.flatMap((line) => /^(?:Remv|Purg) (\S+)/.exec(line)?.[1] ?? []);
   const counts = parseSummary(text, source);
   if (counts.changes !== changes.length)
-    throw unparsableOutput(source, 'Inst lines', `${changes.length}, but its summary says ${counts.changes}`);
+    throw createUnparsableOutputError(source, 'Inst lines', `${changes.length}, but its summary says ${counts.changes}`);
   if (counts.removals !== removals.length)
-    throw unparsableOutput(source, 'Remv lines', `${removals.length}, but its summary says ${counts.removals}`);
+    throw createUnparsableOutputError(source, 'Remv lines', `${removals.length}, but its summary says ${counts.removals}`);
   const phased = listPackagesAfter(lines, /deferred due to phasing:$/);
   const keptBack = [...listPackagesAfter(lines, /kept back:$/), ...phased];
   const invalid = [...removals, ...keptBack].find((name) => !isValidPackageName(name));
-  if (invalid !== undefined) throw unparsableOutput(source, 'a package name', invalid);
+  if (invalid !== undefined) throw createUnparsableOutputError(source, 'a package name', invalid);
   return { changes, removals, keptBack, ...(phased.length === 0 ? {} : { phased }) };
 }
 
 /** The format is `Inst name [old] (new origin, origin [arch]) [temporarily broken packages]`. A new package has no old version. */
-function parseInstLine(line: string, source: OutputOrigin): PackageChange {
-  const [name, from, to, origin] = matchOrThrow(
+function parseInstLine(line: string, source: CommandOutputOrigin): PackageChange {
+  const [name, from, to, origin] = matchOutputOrThrow(
     line,
     /^Inst (\S+) (?:\[([^\]]*)\] )?\(([^\s[]+)(?:\s([^[]*))?\[[^\]]*\]\)/,
     'an Inst line',
     source,
   );
   const change = { name, ...(from === '' ? {} : { from }), to, origin: origin.trim() };
-  if (!isValidPackageChange(change)) throw unparsableOutput(source, "a package's name and versions", line);
+  if (!isValidPackageChange(change)) throw createUnparsableOutputError(source, "a package's name and versions", line);
   return change;
 }
 
-function parseSummary(text: string, source: OutputOrigin): { readonly changes: number; readonly removals: number } {
+function parseSummary(text: string, source: CommandOutputOrigin): { readonly changes: number; readonly removals: number } {
   const line = text
     .split('\n')
     .find((candidate) => / to remove and \d+ not upgraded\.$/.test(candidate) && /\d upgraded, /.test(candidate));
-  if (line === undefined) throw unparsableOutput(source, 'the summary line', text.slice(-200));
+  if (line === undefined) throw createUnparsableOutputError(source, 'the summary line', text.slice(-200));
   const count = (label: string) => Number(new RegExp(`(?<!\\d)(\\d+) ${label}`).exec(line)?.[1] ?? 0);
   return {
     changes: count('upgraded,') + count('newly installed') + count('reinstalled') + count('downgraded'),

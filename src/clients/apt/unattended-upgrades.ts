@@ -1,6 +1,6 @@
 /** Detects unattended-upgrades, which installs packages automatically. On Debian, installing it also enables it. */
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
-import { owningPackagesQuery } from './dpkg.ts';
+import { packagesOwningFilesQuery } from './dpkg.ts';
 import { rawQuery, runQueries, textQuery, type Query } from '../core/query.ts';
 import { combineQueryResults, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 
@@ -43,7 +43,7 @@ const timerQuery: Query<boolean> = rawQuery(
 export async function isUnattendedUpgradesActive(hostShell: HostShell): Promise<QueryResult<boolean>> {
   const { settings, owners, timer } = await runQueries(hostShell, {
     settings: aptSettingsQuery,
-    owners: owningPackagesQuery([unattendedUpgradesProgram]),
+    owners: packagesOwningFilesQuery([unattendedUpgradesProgram]),
     timer: timerQuery,
   });
   return mapQueryResult(

@@ -57,7 +57,7 @@ export function summarizeCommandOutput(result: CommandResult): string {
  * @throws CommandFailedError if the exit code is not 0.
  * @throws ShellError if the command could not be run or did not finish.
  */
-export async function runOrThrow(hostShell: HostShell, command: ShellCommand): Promise<string> {
+export async function runCommandOrThrow(hostShell: HostShell, command: ShellCommand): Promise<string> {
   const result = await hostShell.shell.run(hostShell.host, command);
   if (result.exitCode !== 0) throw new CommandFailedError(hostShell.host.name, command.argv, result);
   return result.stdout;
@@ -73,7 +73,7 @@ export function withLargeOutputLimit(command: ShellCommand): ShellCommand {
  *
  * @throws Error if the argument starts with a dash.
  */
-export function assertNotOption(argument: string): string {
+export function assertNotCliOption(argument: string): string {
   if (argument.startsWith('-'))
     throw new Error(`invalid name, because it would be read as a command-line option: ${toSingleLine(argument, 100)}`);
   return argument;

@@ -80,7 +80,7 @@ export function isGenericFailureLine(line: string): boolean {
  * @returns an empty list if no line gives a reason.
  */
 export function findErrorLines(lines: readonly string[]): readonly string[] {
-  const candidates = lines.filter((line) => (errorPattern.test(line) || rootCausePattern.test(line)) && isInformativeLine(line));
+  const candidates = lines.filter((line) => (errorPattern.test(line) || rootCausePattern.test(line)) && isInformativeLogLine(line));
   const rootCause = candidates.find((line) => rootCausePattern.test(line));
   if (rootCause !== undefined) return [stripErrorPrefix(rootCause)];
   const errors = candidates.filter((line) => !warningPattern.test(line));
@@ -90,10 +90,10 @@ export function findErrorLines(lines: readonly string[]): readonly string[] {
 
 /** Returns the last lines that carry information, as a fallback for logs in which no line looks like an error. */
 export function getLastInformativeLines(lines: readonly string[], maxLines: number): readonly string[] {
-  const text = lines.filter(isInformativeLine);
+  const text = lines.filter(isInformativeLogLine);
   return (text.length > 0 ? text.slice(-maxLines) : lines.filter(isGenericFailureLine).slice(0, 1)).map(stripErrorPrefix);
 }
 
-export function isInformativeLine(line: string): boolean {
+export function isInformativeLogLine(line: string): boolean {
   return !isGenericFailureLine(line) && !harmlessPatterns.some((pattern) => pattern.test(line));
 }

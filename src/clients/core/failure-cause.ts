@@ -1,6 +1,6 @@
 /** Extracts the reason for a failure from a program's log. */
 import { findErrorLines, isGenericFailureLine, getLastInformativeLines, stripErrorPrefix } from './error-lines.ts';
-import { findPackageFailureCauses, findPackageInProgress } from '../apt/failure-causes.ts';
+import { findPackageFailureCauses, findInterruptedDpkgLine } from '../apt/failure-causes.ts';
 
 const maxCauses = 3;
 /** Causes are truncated because some messages repeat the whole command line that failed. */
@@ -10,10 +10,10 @@ const maxCauseLength = 300;
  * @param log The log of a unit or task, or the output of a command.
  * @returns a one-line explanation for the user.
  */
-export function findFailureCause(log: string): string {
+export function findFailureCauseInLog(log: string): string {
   const lines = listProgramLines(log);
   const causes =
-    [findPackageFailureCauses, findTaskCauses, findParameterCauses, findErrorLines, findPackageInProgress]
+    [findPackageFailureCauses, findTaskCauses, findParameterCauses, findErrorLines, findInterruptedDpkgLine]
       .map((finder) => finder(lines))
       .find((found) => found.length > 0) ?? getLastInformativeLines(lines, maxCauses);
   const uniqueCauses = [

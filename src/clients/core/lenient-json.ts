@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { ShellCommand } from '../../ports/shell.ts';
-import { textQuery, unparsableOutput, type Query, type OutputOrigin } from './query.ts';
+import { textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from './query.ts';
 
 /** Accepts a number or a numeric string. */
 export const lenientNumber = scalarSchema('a number', (value) => {
@@ -39,7 +39,7 @@ function scalarSchema<T>(name: string, read: (value: unknown) => T | undefined):
 }
 
 /** Allows a field to be missing or null. Both become `undefined`. */
-export function optionalField<S extends z.ZodType>(schema: S) {
+export function optionalJsonField<S extends z.ZodType>(schema: S) {
   // One transform is faster than chaining zod's optional, nullable and transform.
   const parse = (value: unknown, context: z.RefinementCtx): unknown => {
     if (value === undefined || value === null) return undefined;
@@ -52,7 +52,7 @@ export function optionalField<S extends z.ZodType>(schema: S) {
 }
 
 /** Splits a delimited list such as `images,iso` or `web;db`, and sorts it. */
-export function splitSortedList(text = ''): readonly string[] {
+export function splitAndSortList(text = ''): readonly string[] {
   if (text === '') return [];
   return text
     .split(/[;,\s]+/)
@@ -61,23 +61,31 @@ export function splitSortedList(text = ''): readonly string[] {
 }
 
 /** @throws UnparsableOutputError, which names the first field that does not match the schema. */
-export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: OutputOrigin): T {
+export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: CommandOutputOrigin): T {
   let data: unknown;
   try {
     data = JSON.parse(text);
   } catch {
-    throw unparsableOutput(source, 'the JSON', text);
+    throw createUnparsableOutputError(source, 'the JSON', text);
   }
   const result = schema.safeParse(data);
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const path = issue?.path ?? [];
   const actual = path.reduce<unknown>((value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key], data);
-  throw unparsableOutput(source, formatFieldPath(path), `${JSON.stringify(actual) ?? 'nothing'} (${issue?.message ?? 'invalid value'})`);
+  throw createUnparsableOutputError(
+    source,
+    formatFieldPath(path),
+    `${JSON.stringify(actual) ?? 'nothing'} (${issue?.message ?? 'invalid value'})`,
+  );
 }
 
 /** @param transform Converts the validated JSON to the query's result type. */
-export function jsonQuery<S, T>(command: ShellCommand, schema: z.ZodType<S>, transform: (data: S, source: OutputOrigin) => T): Query<T> {
+export function jsonQuery<S, T>(
+  command: ShellCommand,
+  schema: z.ZodType<S>,
+  transform: (data: S, source: CommandOutputOrigin) => T,
+): Query<T> {
   return { ...textQuery(command, (text, source) => transform(parseJsonOutput(schema, text, source), source)), keepsLongLines: true };
 }
 

@@ -20,7 +20,7 @@ export interface Query<T> {
 }
 
 /** Identifies the host and the command that produced some output, for use in error messages. */
-export interface OutputOrigin {
+export interface CommandOutputOrigin {
   readonly host: string;
   readonly command: string;
 }
@@ -50,7 +50,7 @@ export async function runQueryList<const Q extends readonly Query<unknown>[]>(ho
   );
   const queryResults = queries.map((query, index) => {
     const result = results[index];
-    return parseQueryResult(query, result && limitLineLengths(hostShell, query, result), hostShell.host.name);
+    return parseCommandResultForQuery(query, result && limitLineLengths(hostShell, query, result), hostShell.host.name);
   });
   return queryResults as unknown as QueryResults<Q>;
 }
@@ -72,7 +72,7 @@ export async function runQueries<const Q extends Readonly<Record<string, Query<u
 /** Runs a query like `runQuery`, but returns an unknown value instead of throwing if it fails. */
 export async function tryQuery<T>(hostShell: HostShell, query: Query<T>): Promise<QueryResult<T>> {
   try {
-    return parseQueryResult(
+    return parseCommandResultForQuery(
       query,
       limitLineLengths(hostShell, query, await hostShell.shell.run(hostShell.host, query.command)),
       hostShell.host.name,
@@ -93,7 +93,7 @@ function limitLineLengths({ host }: HostShell, query: Query<unknown>, result: Co
   return { ...result, stdout, stderr: truncateLongLines(result.stderr) };
 }
 
-export function parseQueryResult<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
+export function parseCommandResultForQuery<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
   if (result === undefined) return unknownValue(describeMissingResult(host, query, 'no result was returned'));
   if (result.failure !== undefined) return unknownValue(describeMissingResult(host, query, result.failure));
   try {
@@ -145,7 +145,7 @@ export function errorToUnknownValue(error: unknown): { readonly known: false; re
 }
 
 /** Creates a query that parses stdout and fails unless the exit code is 0. */
-export function textQuery<T>(command: ShellCommand, parse: (stdout: string, source: OutputOrigin) => T): Query<T> {
+export function textQuery<T>(command: ShellCommand, parse: (stdout: string, source: CommandOutputOrigin) => T): Query<T> {
   return {
     command,
     parse(result, host) {
@@ -158,7 +158,7 @@ export function textQuery<T>(command: ShellCommand, parse: (stdout: string, sour
 /** Creates a query whose parser also receives the exit code and stderr, and decides itself whether the command failed. */
 export function rawQuery<T>(
   command: ShellCommand,
-  parse: (result: CommandResult, source: OutputOrigin, fail: () => CommandFailedError) => T,
+  parse: (result: CommandResult, source: CommandOutputOrigin, fail: () => CommandFailedError) => T,
 ): Query<T> {
   return {
     command,
@@ -168,7 +168,7 @@ export function rawQuery<T>(
 }
 
 /** Creates an error that names the host, the command and the field, and quotes the start of the output with secrets redacted. */
-export function unparsableOutput(source: OutputOrigin, field: string, output: string | undefined): UnparsableOutputError {
+export function createUnparsableOutputError(source: CommandOutputOrigin, field: string, output: string | undefined): UnparsableOutputError {
   const text = redactLikelySecrets(truncateAtWord(output ?? '')).trim();
   const excerpt = text.length > 200 ? `${text.slice(0, 200)}…` : text;
   return new UnparsableOutputError(source.host, source.command, field, excerpt === '' ? 'nothing' : excerpt);
@@ -188,9 +188,9 @@ type MatchGroups = readonly [string, string, string, string, string, string];
  * @returns the capture groups of `pattern`, with an empty string for each group that did not match.
  * @throws UnparsableOutputError if `text` does not match.
  */
-export function matchOrThrow(text: string, pattern: RegExp, field: string, source: OutputOrigin): MatchGroups {
+export function matchOutputOrThrow(text: string, pattern: RegExp, field: string, source: CommandOutputOrigin): MatchGroups {
   const match = pattern.exec(text);
-  if (match === null) throw unparsableOutput(source, field, text);
+  if (match === null) throw createUnparsableOutputError(source, field, text);
   return match.slice(1).map((part: string | undefined) => part ?? '') as unknown as MatchGroups;
 }
 
@@ -198,7 +198,7 @@ export function matchOrThrow(text: string, pattern: RegExp, field: string, sourc
 export function optionalFileQuery<T, M>(
   command: ShellCommand,
   missing: M,
-  parse: (stdout: string, source: OutputOrigin) => T,
+  parse: (stdout: string, source: CommandOutputOrigin) => T,
 ): Query<T | M> {
   return rawQuery(command, (result, source, fail) => {
     if (isFileNotFound(result)) return missing;
@@ -217,12 +217,12 @@ export function isFileNotFound(result: CommandResult): boolean {
 }
 
 /** Returns only the program's own lines from stderr. sudo also writes there, for example if it cannot resolve the hostname. */
-export function listProgramErrors(result: CommandResult, program: string): readonly string[] {
+export function listProgramStderrLines(result: CommandResult, program: string): readonly string[] {
   return nonEmptyLines(result.stderr).filter((line) => line.startsWith(`${program}: `));
 }
 
 /** Joins the command's arguments only when an error message needs them. */
-class LazyOutputOrigin implements OutputOrigin {
+class LazyOutputOrigin implements CommandOutputOrigin {
   constructor(
     private readonly argv: Argv,
     readonly host: string,

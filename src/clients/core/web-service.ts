@@ -27,7 +27,7 @@ export function buildJsonPostRequest(
 }
 
 /** Builds a request that checks a receiver without sending a notification. */
-export function buildProbeRequest(url: string, trusts?: string, headers?: Readonly<Record<string, string>>): HttpRequest {
+export function buildReceiverProbeRequest(url: string, trusts?: string, headers?: Readonly<Record<string, string>>): HttpRequest {
   return { method: 'GET', url, deadlineMs: notificationTimeoutMs, effect: 'reads', ...omitUndefined({ trusts, headers }) };
 }
 
@@ -51,7 +51,7 @@ export function describeHttpResponse({ status }: HttpResponse, details: readonly
 }
 
 /** @param seconds The delay given in the response body. If it is missing, the Retry-After header is used. */
-export function buildRetryLaterDelivery(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
+export function buildRetryLaterResult(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
   const retryAfterS = seconds ?? Number(headers['retry-after'] ?? Number.NaN);
   return Number.isFinite(retryAfterS) && retryAfterS >= 0
     ? { kind: 'later', why, afterMs: Math.ceil(retryAfterS * 1000) }
@@ -62,7 +62,7 @@ export function buildRetryLaterDelivery(why: string, { headers }: HttpResponse, 
 export function classifyDeliveryResponse(response: HttpResponse, details: readonly (string | undefined)[] = []): DeliveryResult {
   if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
   const why = describeHttpResponse(response, details);
-  if (response.status === 429) return buildRetryLaterDelivery(why, response);
+  if (response.status === 429) return buildRetryLaterResult(why, response);
   return response.status >= 500 || response.status === 408 ? { kind: 'later', why } : { kind: 'refused', why };
 }
 

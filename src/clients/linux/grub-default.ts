@@ -5,7 +5,7 @@
 import type { BootLoader } from '../../model/cluster/node.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { rawQuery, nonEmptyLines, isFileNotFound, textQuery, unparsableOutput, type Query } from '../core/query.ts';
+import { rawQuery, nonEmptyLines, isFileNotFound, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 
 export interface GrubMenu {
   /** The default entry is given as a position, a title or an id. An entry in a submenu has the form `SUBMENU>ENTRY`. */
@@ -19,7 +19,7 @@ export const grubMenuQuery: Query<GrubMenu | 'none'> = rawQuery(
   (result, source, fail) => {
     if (isFileNotFound(result)) return 'none';
     if (result.exitCode !== 0) throw fail();
-    if (!/^[ \t]*(?:set default=|menuentry )/m.test(result.stdout)) throw unparsableOutput(source, 'an entry', result.stdout);
+    if (!/^[ \t]*(?:set default=|menuentry )/m.test(result.stdout)) throw createUnparsableOutputError(source, 'an entry', result.stdout);
     // A separate `set default` line handles the one-time entry of `grub-reboot`, and is ignored here.
     const defaults = [...result.stdout.matchAll(/^[ \t]*set default="(.*)"$/gm)].flatMap(([, defaultEntry = '']) =>
       defaultEntry === nextEntry ? [] : [defaultEntry],
@@ -33,11 +33,11 @@ export const grubMenuQuery: Query<GrubMenu | 'none'> = rawQuery(
 );
 
 /** Returns the entry that `grub-set-default` has saved, which applies with GRUB_DEFAULT=saved. */
-export const grubSavedEntryQuery: Query<string | 'none'> = grubVariableQuery('saved_entry');
+export const grubSavedEntryQuery: Query<string | 'none'> = grubEnvVariableQuery('saved_entry');
 
-export function grubVariableQuery(name: 'saved_entry' | 'next_entry'): Query<string | 'none'> {
+export function grubEnvVariableQuery(name: 'saved_entry' | 'next_entry'): Query<string | 'none'> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'grub-editenv', '/boot/grub/grubenv', 'list'), (text, source) => {
-    for (const line of nonEmptyLines(text)) if (!/^\w+=/.test(line)) throw unparsableOutput(source, 'a variable', line);
+    for (const line of nonEmptyLines(text)) if (!/^\w+=/.test(line)) throw createUnparsableOutputError(source, 'a variable', line);
     return new RegExp(`^${name}=(.+)$`, 'm').exec(text)?.[1] ?? 'none';
   });
 }

@@ -4,22 +4,29 @@ import type { FileSystemFacts, HoldFacts, MemoryFacts } from '../../model/cluste
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { normalizeFileReadAsUtf8 } from '../../model/text/encoding.ts';
-import { mutatingCommand, runOrThrow, assertNotOption, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import {
+  mutatingCommand,
+  runCommandOrThrow,
+  assertNotCliOption,
+  readOnlyCommand,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../core/command.ts';
 import {
   rawQuery,
-  listProgramErrors,
+  listProgramStderrLines,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   textQuery,
   optionalFileQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
 } from '../core/query.ts';
 
 /** The kernel's boot id changes with every real boot, but not with a soft reboot. */
 export const kernelBootIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/random/boot_id'),
-  (text, source) => matchOrThrow(text, /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*$/, 'boot id', source)[0],
+  (text, source) => matchOutputOrThrow(text, /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*$/, 'boot id', source)[0],
 );
 
 /**
@@ -37,7 +44,7 @@ export const bootIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'sh', '-c', bootIdScript),
   (text, source) => {
     const pattern = /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*(?:SoftRebootsCount=(\d{1,9})\s*)?$/;
-    const [kernel, count] = matchOrThrow(text, pattern, 'boot id', source);
+    const [kernel, count] = matchOutputOrThrow(text, pattern, 'boot id', source);
     return Number(count) > 0 ? `${kernel}+${Number(count)}` : kernel;
   },
 );
@@ -48,7 +55,7 @@ export function isSameKernelBoot(first: string, other: string): boolean {
 }
 
 export const uptimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/uptime'), (text, source) => {
-  return Number(matchOrThrow(text, /^(\d+(?:\.\d+)?)\s/, 'uptime', source)[0]);
+  return Number(matchOutputOrThrow(text, /^(\d+(?:\.\d+)?)\s/, 'uptime', source)[0]);
 });
 
 export const uptimeScript = 'cat /proc/uptime && systemctl show --property=SoftRebootsCount --property=UserspaceTimestampMonotonic';
@@ -65,32 +72,32 @@ export interface NodeUptime {
 export const nodeUptimeQuery: Query<NodeUptime> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'sh', '-c', uptimeScript),
   (text, source) => {
-    const kernelS = Number(matchOrThrow(text, /^(\d+(?:\.\d+)?)\s/, 'uptime', source)[0]);
+    const kernelS = Number(matchOutputOrThrow(text, /^(\d+(?:\.\d+)?)\s/, 'uptime', source)[0]);
     const [, count] = /^SoftRebootsCount=(\d{1,9})$/m.exec(text) ?? [];
     if (count === undefined) return { kernelS, programsS: kernelS };
     if (Number(count) === 0) return { kernelS, programsS: kernelS, softReboots: 0 };
     const startedS =
-      Number(matchOrThrow(text, /^UserspaceTimestampMonotonic=(\d{1,15})$/m, 'UserspaceTimestampMonotonic', source)[0]) / 1e6;
+      Number(matchOutputOrThrow(text, /^UserspaceTimestampMonotonic=(\d{1,15})$/m, 'UserspaceTimestampMonotonic', source)[0]) / 1e6;
     return { kernelS, programsS: Math.max(0, kernelS - startedS), softReboots: Number(count) };
   },
 );
 
 /** Returns the version of pve-manager, such as `9.2.11`, which is also the version of Proxmox VE. */
 export const pveVersionQuery: Query<string> = textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'pveversion'), (text, source) => {
-  return matchOrThrow(text, /^pve-manager\/(\d+\.\d+[^\s/]*)/, 'pve-manager', source)[0];
+  return matchOutputOrThrow(text, /^pve-manager\/(\d+\.\d+[^\s/]*)/, 'pve-manager', source)[0];
 });
 
 /** Returns the release codename, such as `bookworm` or `trixie`. */
 export const osCodenameQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/os-release'),
   (text, source) => {
-    return matchOrThrow(text, /^VERSION_CODENAME="?([a-z0-9-]+)"?$/m, 'VERSION_CODENAME', source)[0];
+    return matchOutputOrThrow(text, /^VERSION_CODENAME="?([a-z0-9-]+)"?$/m, 'VERSION_CODENAME', source)[0];
   },
 );
 
 /** Returns the host's current time in milliseconds since the epoch. */
 export const hostTimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'date', '+%s%3N'), (text, source) => {
-  return Number(matchOrThrow(text, /^(\d{12,15})\s*$/, 'milliseconds', source)[0]);
+  return Number(matchOutputOrThrow(text, /^(\d{12,15})\s*$/, 'milliseconds', source)[0]);
 });
 
 /**
@@ -113,18 +120,18 @@ export function estimateClockOffset(
 
 export const clockSynchronisedQuery: Query<boolean> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'timedatectl', 'show', '--property=NTPSynchronized', '--value'),
-  (text, source) => matchOrThrow(text, /^(yes|no)\s*$/, 'NTPSynchronized', source)[0] === 'yes',
+  (text, source) => matchOutputOrThrow(text, /^(yes|no)\s*$/, 'NTPSynchronized', source)[0] === 'yes',
 );
 
 /**
  * Returns the host's total and available memory. MemAvailable counts the ZFS cache (ARC) as used, although it shrinks to its minimum when
  * memory is needed. The reclaimable part is therefore added. On a host without ZFS, cat exits with 1.
  */
-export const memoryQuery: Query<MemoryFacts> = rawQuery(
+export const hostMemoryQuery: Query<MemoryFacts> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/meminfo', '/proc/spl/kstat/zfs/arcstats'),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode !== 0 && stdout.trim() === '') throw fail();
-    const bytes = (name: string) => Number(matchOrThrow(stdout, new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm'), name, source)[0]) * 1024;
+    const bytes = (name: string) => Number(matchOutputOrThrow(stdout, new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm'), name, source)[0]) * 1024;
     const [totalBytes, memAvailableBytes] = [bytes('MemTotal'), bytes('MemAvailable')];
     const cachedBytes = Math.min(getReclaimableArcBytes(stdout), totalBytes - memAvailableBytes);
     return { totalBytes, availableBytes: memAvailableBytes + cachedBytes, ...(cachedBytes === 0 ? {} : { cachedBytes }) };
@@ -139,7 +146,7 @@ function getReclaimableArcBytes(text: string): number {
 }
 
 export const cpuModelQuery: Query<string> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/cpuinfo'), (text, source) => {
-  return matchOrThrow(text, /^model name[ \t]*:[ \t]*(\S.*)$/m, 'model name', source)[0].trim();
+  return matchOutputOrThrow(text, /^model name[ \t]*:[ \t]*(\S.*)$/m, 'model name', source)[0].trim();
 });
 
 /** An upgrade writes to the root file system, the kernel folder, the EFI partition and apt's download cache. */
@@ -158,18 +165,18 @@ export function diskSpaceQuery(paths: readonly ['/', ...string[]]): Query<readon
     'df',
     '--block-size=1',
     '--output=target,size,avail',
-    ...paths.map(assertNotOption),
+    ...paths.map(assertNotCliOption),
   );
   return rawQuery(command, (result, source, fail) => {
     if (result.exitCode > 1) throw fail();
     const [header, ...rows] = nonEmptyLines(result.stdout);
-    if (header === undefined || !header.startsWith('Mounted on')) throw unparsableOutput(source, 'the heading', header);
+    if (header === undefined || !header.startsWith('Mounted on')) throw createUnparsableOutputError(source, 'the heading', header);
     const found = rows.map((row): FileSystemFacts => {
-      const [mountPoint, total, free] = matchOrThrow(row, /^(\/(?:.*\S)?)\s+(\d+)\s+(\d+)$/, 'a row', source);
+      const [mountPoint, total, free] = matchOutputOrThrow(row, /^(\/(?:.*\S)?)\s+(\d+)\s+(\d+)$/, 'a row', source);
       return { mountPoint, totalBytes: Number(total), freeBytes: Number(free) };
     });
     const byMountPoint = new Map(found.map((row) => [row.mountPoint, row]));
-    if (!byMountPoint.has('/')) throw unparsableOutput(source, 'a row for /', result.stdout);
+    if (!byMountPoint.has('/')) throw createUnparsableOutputError(source, 'a row for /', result.stdout);
     return [...byMountPoint.values()];
   });
 }
@@ -178,7 +185,7 @@ export function diskSpaceQuery(paths: readonly ['/', ...string[]]): Query<readon
 export const hasSubscriptionKeyQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%s', '/etc/subscription'),
   false,
-  (text, source) => Number(matchOrThrow(text, /^(\d+)\s*$/, 'size', source)[0]) > 0,
+  (text, source) => Number(matchOutputOrThrow(text, /^(\d+)\s*$/, 'size', source)[0]) > 0,
 );
 
 /** Checks whether `/run/reboot-required` exists. Proxmox VE kernels do not create this file, so a reboot may be needed even without it. */
@@ -212,7 +219,7 @@ export function listPackagesRequiringReboot(
 export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFacts[]> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', '1000', '--', ...paths);
   return rawQuery(command, (result, _source, fail) => {
-    const errors = listProgramErrors(result, 'head');
+    const errors = listProgramStderrLines(result, 'head');
     const readErrors = errors.filter((line) => !line.includes('No such file or directory'));
     if (result.exitCode > 1 || readErrors.length > 0 || (result.exitCode === 1 && errors.length === 0)) throw fail();
     const parts = result.stdout.split(/^==> (.*) <==$/m).slice(1);
@@ -224,10 +231,10 @@ export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFac
 
 /** Overwrites any earlier hold at the same path. */
 export async function writeHoldFile(hostShell: HostShell, path: HoldPath, text: string): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '/etc/proxroll'));
-  await runOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', path), stdin: text });
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '/etc/proxroll'));
+  await runCommandOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', path), stdin: text });
 }
 
 export async function removeHoldFile(hostShell: HostShell, path: HoldPath): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', path));
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', path));
 }

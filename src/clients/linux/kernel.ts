@@ -11,14 +11,14 @@ import {
   runQueries,
   nonEmptyLines,
   textQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
   type QueryResults,
-  type OutputOrigin,
+  type CommandOutputOrigin,
 } from '../core/query.ts';
 
 export const runningKernelQuery: Query<string> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'uname', '-r'), (text, source) => {
-  if (!/^\S+\n?$/.test(text)) throw unparsableOutput(source, 'the release', text);
+  if (!/^\S+\n?$/.test(text)) throw createUnparsableOutputError(source, 'the release', text);
   return text.trim();
 });
 
@@ -35,8 +35,8 @@ export const kernelPinsQuery: Query<KernelPins> = textQuery(
   parseKernelList,
 );
 
-function parseKernelList(text: string, source: OutputOrigin): KernelPins {
-  if (!/^Automatically selected kernels:$/m.test(text)) throw unparsableOutput(source, 'Automatically selected kernels', text);
+function parseKernelList(text: string, source: CommandOutputOrigin): KernelPins {
+  if (!/^Automatically selected kernels:$/m.test(text)) throw createUnparsableOutputError(source, 'Automatically selected kernels', text);
   const manual = listLinesBelow(text, 'Manually selected kernels:').filter((line) => line !== 'None.');
   return omitUndefined({
     manual: manual.length === 0 ? undefined : manual,
@@ -73,7 +73,7 @@ export const bootLoaderQuery: Query<BootLoader> = rawQuery(
         .filter((uuid) => !present.some((row) => row.uuid === uuid))
         .map((uuid) => (missing.has(uuid) ? { uuid, versions: [], gone: true as const } : { uuid, versions: [] })),
     ];
-    if (partitions.length === 0) throw unparsableOutput(source, 'an EFI partition', result.stdout);
+    if (partitions.length === 0) throw createUnparsableOutputError(source, 'an EFI partition', result.stdout);
     // A partition may support both GRUB and UEFI boot. In that case, the way the node was actually booted decides.
     const isGrub = /^System currently booted with legacy bios/m.test(result.stdout) || !/ is configured with: uefi\b/.test(result.stdout);
     return { kind: 'managed', partitions, ...(isGrub && present.length > 0 ? { grub: true as const } : {}) };
@@ -91,7 +91,7 @@ export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
     const files = new Set(nonEmptyLines(text));
     const images = [...files].flatMap((file) => /^vmlinuz-(.+)$/.exec(file)?.[1] ?? []);
     const kernels = images.filter((release) => files.has(`initrd.img-${release}`));
-    if (kernels.length === 0) throw unparsableOutput(source, 'kernels with an initrd', text);
+    if (kernels.length === 0) throw createUnparsableOutputError(source, 'kernels with an initrd', text);
     // dpkg orders kernel releases like `sort -V`, which the boot loaders use.
     return kernels.sort((a, b) => compareVersions(b, a));
   },
@@ -115,7 +115,7 @@ export type KernelQueryResults = QueryResults<typeof kernelQueries>;
  *
  * @throws ShellError if the host does not respond.
  */
-export async function readKernels(hostShell: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
+export async function runKernelQueries(hostShell: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
   if (kind === 'node') return runQueries(hostShell, kernelQueries);
   const { kernelPins, bootLoader, ...common } = kernelQueries;
   const { installed, ...results } = await runQueries(hostShell, { ...common, installed: installedPackagesQuery });
@@ -137,7 +137,7 @@ export function buildKernelFacts(results: KernelQueryResults): QueryResult<Kerne
 }
 
 /** Lists every kernel that an administrator has selected, even if another selection takes precedence at the next boot. */
-export function listSelectedKernels({
+export function listAdminSelectedKernels({
   kernelPins,
   bootLoader,
   grubDefault,
@@ -191,12 +191,12 @@ function listLinesBelow(text: string, heading: string): readonly string[] {
   return start === -1 ? [] : lines.slice(start + 1, lines.indexOf('', start));
 }
 
-function parseLineAfter(text: string, heading: string, source: OutputOrigin): string | undefined {
+function parseLineAfter(text: string, heading: string, source: CommandOutputOrigin): string | undefined {
   const lines = text.split('\n').map((line) => line.trim());
   const index = lines.indexOf(heading);
   if (index === -1) return undefined;
   const value = lines[index + 1] ?? '';
   if (/^none\.?$/i.test(value)) return undefined;
-  if (!/^\S+$/.test(value)) throw unparsableOutput(source, heading.replace(':', ''), value);
+  if (!/^\S+$/.test(value)) throw createUnparsableOutputError(source, heading.replace(':', ''), value);
   return value;
 }

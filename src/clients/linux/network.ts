@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { jsonQuery } from '../core/lenient-json.ts';
-import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import { rawQuery, nonEmptyLines, textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../core/query.ts';
 
 const linkSchema = z.object({
   ifname: z.string(),
@@ -50,10 +50,10 @@ export const configuredInterfaceNamesQuery: Query<readonly string[]> = rawQuery(
     // grep exits with 2 if interfaces.d is missing, even if it found matches in the main file.
     if (result.exitCode > 2) throw fail();
     const lines = nonEmptyLines(result.stdout);
-    if (result.exitCode === 0 && lines.length === 0) throw unparsableOutput(source, 'an interface', result.stdout);
+    if (result.exitCode === 0 && lines.length === 0) throw createUnparsableOutputError(source, 'an interface', result.stdout);
     const names = lines.flatMap((line) => {
       const [keyword = '', ...rest] = line.trim().split(/\s+/);
-      if (!new RegExp(`^(${stanzas})$`).test(keyword)) throw unparsableOutput(source, 'an interface', line);
+      if (!new RegExp(`^(${stanzas})$`).test(keyword)) throw createUnparsableOutputError(source, 'an interface', line);
       return keyword === 'iface' ? rest.slice(0, 1) : rest;
     });
     return [...new Set(names)].filter((name) => name !== 'lo' && name !== 'none').sort();
@@ -132,8 +132,8 @@ export const connectedCorosyncLinkIdsQuery: Query<ReadonlySet<number> | 'untold'
   return /^[ \t]*nodeid:/m.test(text) ? new Set(connected) : 'untold';
 });
 
-function parseConnectedLinks(text: string, source: OutputOrigin): readonly { readonly link: number; readonly node: number }[] {
-  if (!/^Local node ID/m.test(text)) throw unparsableOutput(source, 'the local node', text);
+function parseConnectedLinks(text: string, source: CommandOutputOrigin): readonly { readonly link: number; readonly node: number }[] {
+  if (!/^Local node ID/m.test(text)) throw createUnparsableOutputError(source, 'the local node', text);
   let link = Number.NaN;
   return nonEmptyLines(text).flatMap((line) => {
     link = Number(/^LINK ID (\d+)/.exec(line)?.[1] ?? link);

@@ -3,9 +3,17 @@
  */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
-import { rebootPackagePatterns, packageInstallTimesQuery, owningPackagesQuery } from '../apt/dpkg.ts';
+import { rebootRequiringPackagePatterns, packageInstallTimesQuery, packagesOwningFilesQuery } from '../apt/dpkg.ts';
 import { diskSpaceQuery } from './host.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  matchOutputOrThrow,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+  type CommandOutputOrigin,
+} from '../core/query.ts';
 
 export interface OsRelease {
   /** This is the `ID` field, such as `debian`, `ubuntu` or `alpine`. */
@@ -23,7 +31,7 @@ export const osReleaseQuery: Query<OsRelease> = textQuery(
     const readField = (key: string) => new RegExp(`^${key}=(?:"([^"]*)"|'([^']*)'|(\\S*))$`, 'm').exec(text)?.slice(1).find(Boolean);
     const id = readField('ID');
     const isWord = (word: string) => /^[A-Za-z0-9._-]{1,64}$/.test(word);
-    if (id === undefined || !isWord(id)) throw unparsableOutput(source, 'ID', id ?? text);
+    if (id === undefined || !isWord(id)) throw createUnparsableOutputError(source, 'ID', id ?? text);
     return {
       id,
       family: [id, ...(readField('ID_LIKE') ?? '').split(/\s+/)].filter(isWord),
@@ -36,7 +44,7 @@ export const osReleaseQuery: Query<OsRelease> = textQuery(
  * Identifies one start of a machine by the kernel's boot id and the start time of process 1. The boot id alone is not enough, because a
  * container shares it with its node. Source: `man proc_pid_stat`, field 22.
  */
-export const machineStartIdQuery: Query<string> = textQuery(
+export const bootAndInitStartIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/random/boot_id', '/proc/1/stat'),
   (text, source) => {
     const [bootId = '', stat = ''] = text.split('\n');
@@ -44,7 +52,7 @@ export const machineStartIdQuery: Query<string> = textQuery(
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const startTime = fields[19];
     if (!/^[0-9a-f-]{36}$/.test(bootId) || startTime === undefined || !/^\d+$/.test(startTime))
-      throw unparsableOutput(source, 'boot id and first process', text);
+      throw createUnparsableOutputError(source, 'boot id and first process', text);
     return `${bootId} ${startTime}`;
   },
 );
@@ -53,14 +61,18 @@ export const machineStartIdQuery: Query<string> = textQuery(
  * Returns the install times of the packages that require a reboot and of every package whose name suggests a kernel. `kernelPackagesQuery`
  * shows which of them really contain one.
  */
-export const kernelAndRebootInstallTimesQuery = packageInstallTimesQuery([...rebootPackagePatterns, 'linux-image-*', '*-kernel*']);
+export const kernelAndRebootPackageInstallTimesQuery = packageInstallTimesQuery([
+  ...rebootRequiringPackagePatterns,
+  'linux-image-*',
+  '*-kernel*',
+]);
 
 /**
  * Lists the packages that contain a bootable kernel. Not all of them have the version in their name: examples are
  * `linux-image-current-rockchip64` on Armbian and `raspberrypi-kernel` on older Raspberry Pi systems. A container has no kernel package, so
  * `dpkg-query` exits with 1 there.
  */
-export const kernelPackagesQuery = owningPackagesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
+export const kernelPackagesQuery = packagesOwningFilesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
 
 /** Packages write to these paths, each of which may be a separate file system. */
 export const packageInstallPaths = ['/', '/usr', '/opt', '/var', '/var/lib', '/var/cache', '/boot', '/boot/efi', '/boot/firmware'] as const;
@@ -99,9 +111,9 @@ export function filterEnabledServices(running: readonly string[], enabled: reado
   return running.filter((name) => all.has(name) || all.has(name.replace(/@.*/s, '@.service')));
 }
 
-function parseServiceNames(text: string, source: OutputOrigin): string[] {
+function parseServiceNames(text: string, source: CommandOutputOrigin): string[] {
   return requireLines(text, source, 'a service').map((line) => {
-    const [name] = matchOrThrow(line, /^(\S+\.service)\s/, 'a service', source);
+    const [name] = matchOutputOrThrow(line, /^(\S+\.service)\s/, 'a service', source);
     return name;
   });
 }
@@ -124,7 +136,7 @@ export const listeningPortsQuery: Query<readonly ListeningPort[]> = textQuery(
   (text, source) => {
     const found = new Map<string, ListeningPort>();
     for (const line of nonEmptyLines(text)) {
-      const [place, port, program] = matchOrThrow(
+      const [place, port, program] = matchOutputOrThrow(
         line,
         /^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s+\S+(?:\s+users:\(\("([^"]*)")?/,
         'a port',
@@ -144,7 +156,7 @@ export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const lines = requireLines(text, source, 'an interface');
     return lines.flatMap((line) => {
-      const [address, scope] = matchOrThrow(line, /^\d+: \S+\s+inet6? ([0-9a-f.:]+)(?:\/\d+)? .*\bscope (\S+)/, 'an address', source);
+      const [address, scope] = matchOutputOrThrow(line, /^\d+: \S+\s+inet6? ([0-9a-f.:]+)(?:\/\d+)? .*\bscope (\S+)/, 'an address', source);
       return scope === 'global' ? [address] : [];
     });
   },
@@ -154,13 +166,13 @@ export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
 const dataFileSystemPattern = /^(ext[234]|xfs|btrfs|zfs|vfat|exfat|ntfs3?|nfs4?|cifs|smb3|ceph|glusterfs|9p|virtiofs|fuse\..+|fuseblk)$/;
 
 /** Lists the mount points of file systems that hold data, except those that are mounted on demand or for a login session. */
-export const dataMountsQuery: Query<readonly string[]> = textQuery(
+export const dataFileSystemMountsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/self/mounts'),
   (text, source) => {
     const onDemand = new Set(nonEmptyLines(text).flatMap((line) => /^\S+ (\S+) autofs /.exec(line)?.[1] ?? []));
     const mountPoints = requireLines(text, source, 'a mount').flatMap((line) => {
       const [, place = '', kind = '', ...rest] = line.split(' ');
-      if (!place.startsWith('/') || rest.length < 3) throw unparsableOutput(source, 'a mount', line);
+      if (!place.startsWith('/') || rest.length < 3) throw createUnparsableOutputError(source, 'a mount', line);
       return dataFileSystemPattern.test(kind) && !/^\/run\/(user|media)\//.test(place) && !isBelow(place, onDemand) ? [place] : [];
     });
     return [...new Set(mountPoints)].sort();
@@ -173,9 +185,9 @@ function isBelow(place: string, onDemand: ReadonlySet<string>): boolean {
 }
 
 /** @throws UnparsableOutputError if the output is empty. */
-function requireLines(text: string, source: OutputOrigin, field: string): readonly string[] {
+function requireLines(text: string, source: CommandOutputOrigin, field: string): readonly string[] {
   const lines = nonEmptyLines(text);
-  if (lines.length === 0) throw unparsableOutput(source, field, text);
+  if (lines.length === 0) throw createUnparsableOutputError(source, field, text);
   return lines;
 }
 
@@ -186,7 +198,7 @@ const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]>
     if (exitCode !== 0) throw fail();
     const names = nonEmptyLines(stdout);
     const invalid = names.find((name) => !/^[A-Za-z0-9][\w.-]*$/.test(name));
-    if (invalid !== undefined) throw unparsableOutput(source, 'the name of a container', invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, 'the name of a container', invalid);
     return [...names].sort();
   });
 
@@ -221,7 +233,7 @@ export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
     if (exitCode > 2) throw fail();
     const paths = nonEmptyLines(stdout);
     const invalid = paths.find((path) => !Object.hasOwn(appliances, path));
-    if (invalid !== undefined) throw unparsableOutput(source, 'a path', invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, 'a path', invalid);
     return paths;
   },
 );

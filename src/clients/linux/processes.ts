@@ -1,8 +1,8 @@
 /** Lists running processes, such as VMs, package scripts and programs whose executable was replaced. */
 import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, unparsableOutput, type Query } from '../core/query.ts';
+import { rawQuery, nonEmptyLines, matchOutputOrThrow, createUnparsableOutputError, type Query } from '../core/query.ts';
 
-export interface StaleProcess {
+export interface ReplacedExecutableProcess {
   readonly pid: number;
   readonly program: string;
 }
@@ -11,7 +11,7 @@ export interface StaleProcess {
  * Lists the processes whose executable was replaced or removed after they started, which the kernel shows as a deleted `exe` link. If a
  * process ends during the search, find exits with 1 but still prints the others. Source: `man proc`.
  */
-export const staleProcessesQuery: Query<readonly StaleProcess[]> = rawQuery(
+export const replacedExecutableProcessesQuery: Query<readonly ReplacedExecutableProcess[]> = rawQuery(
   readOnlyCommand(
     commandTimeoutsMs.file,
     ...splitArgv('find /proc -mindepth 2 -maxdepth 2 -name exe'),
@@ -23,20 +23,20 @@ export const staleProcessesQuery: Query<readonly StaleProcess[]> = rawQuery(
   (result, source, fail) => {
     if (result.exitCode > 1 || (result.exitCode === 1 && !/No such (file or directory|process)/.test(result.stderr))) throw fail();
     return nonEmptyLines(result.stdout).map((line) => {
-      const [pid, program] = matchOrThrow(line, /^\/proc\/(\d+) (\/.*) \(deleted\)$/, 'a process', source);
+      const [pid, program] = matchOutputOrThrow(line, /^\/proc\/(\d+) (\/.*) \(deleted\)$/, 'a process', source);
       return { pid: Number(pid), program };
     });
   },
 );
 
 /** Lists the executables of all processes. Kernel threads have none, which makes find exit with 1. */
-export const runningProgramsQuery: Query<readonly string[]> = rawQuery(
+export const runningExecutablesQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /proc -mindepth 2 -maxdepth 2 -name exe -lname'), '/*', '-printf', '%l\\n'),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
     const programs = nonEmptyLines(stdout).map((line) => line.replace(/ \(deleted\)$/, ''));
     const invalid = programs.length === 0 ? stdout : programs.find((path) => !path.startsWith('/'));
-    if (invalid !== undefined) throw unparsableOutput(source, 'a program', invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, 'a program', invalid);
     return [...new Set(programs)].sort();
   },
 );
@@ -51,9 +51,9 @@ export const vmProcessesQuery: Query<Readonly<Record<string, number>>> = rawQuer
     if (result.exitCode > 1 && !/No such file or directory/.test(result.stderr)) throw fail();
     return Object.fromEntries(
       nonEmptyLines(result.stdout).flatMap((line) => {
-        const [name, text] = matchOrThrow(line, /^\/run\/qemu-server\/(.+?)\.pid:(.*)$/s, 'a pid file', source);
+        const [name, text] = matchOutputOrThrow(line, /^\/run\/qemu-server\/(.+?)\.pid:(.*)$/s, 'a pid file', source);
         if (!/^\d+$/.test(name)) return [];
-        if (!/^\s*\d+\s*$/.test(text)) throw unparsableOutput(source, 'a pid file', line);
+        if (!/^\s*\d+\s*$/.test(text)) throw createUnparsableOutputError(source, 'a pid file', line);
         return [[name, Number(text)] as const];
       }),
     );
@@ -72,9 +72,9 @@ export const runningPackageScriptsQuery: Query<readonly RunningPackageScript[]> 
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode !== 0) throw fail();
     const lines = nonEmptyLines(stdout);
-    if (lines.length === 0) throw unparsableOutput(source, 'a process', stdout);
+    if (lines.length === 0) throw createUnparsableOutputError(source, 'a process', stdout);
     const scripts = lines.flatMap((line): readonly RunningPackageScript[] => {
-      const [seconds, program] = matchOrThrow(line, /^\s*(\d+) (.*)$/, 'a process', source);
+      const [seconds, program] = matchOutputOrThrow(line, /^\s*(\d+) (.*)$/, 'a process', source);
       const [, name] = /(?:^|\s)\/var\/lib\/dpkg\/(?:info|tmp\.ci)\/(\S+inst|\S+rm)(?:\s|$)/.exec(program) ?? [];
       return name === undefined ? [] : [{ name, forMs: Number(seconds) * 1000 }];
     });

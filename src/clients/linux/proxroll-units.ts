@@ -1,6 +1,6 @@
 /** Controls proxroll's own systemd units: the service, its timer and the web UI. */
-import { runOrThrow, mutatingCommand, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
-import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query } from '../core/query.ts';
+import { runCommandOrThrow, mutatingCommand, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import { rawQuery, nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 import { parseUnitProperties } from './systemd.ts';
 
 const serviceUnit = 'proxroll.service';
@@ -17,7 +17,7 @@ export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', serviceUnit, '--property=ActiveState,ExecMainStatus,InvocationID,Job'),
   (text, source) => {
     const { ActiveState: active, Job: job = '', ExecMainStatus: exitStatus = 0, InvocationID: invocation = '' } = parseUnitProperties(text);
-    if (active === undefined) throw unparsableOutput(source, 'ActiveState', text);
+    if (active === undefined) throw createUnparsableOutputError(source, 'ActiveState', text);
     // A restarting service may briefly be inactive, but it then has a pending job.
     const isActive = /^(active|activating|deactivating|reloading)$/.test(active) || /^[1-9]/.test(job);
     return { active: isActive, exitStatus: Number(exitStatus), invocation };
@@ -25,12 +25,12 @@ export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
 );
 
 /** Checks whether proxroll.timer is active. Without it, no run starts automatically. */
-export const isTimerActiveQuery: Query<boolean> = rawQuery(
+export const isProxrollTimerActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'proxroll.timer'),
   ({ stdout }, source) => {
     const state = stdout.trim();
     if (!/^(active|inactive|failed|unknown|activating|deactivating)$/.test(state))
-      throw unparsableOutput(source, 'the state of the timer', state);
+      throw createUnparsableOutputError(source, 'the state of the timer', state);
     return state === 'active';
   },
 );
@@ -47,7 +47,7 @@ export const nextTimerStartQuery: Query<number | undefined> = textQuery(
   ),
   (text, source) => {
     const [, digits] = /^t (\d{1,20})$/.exec(text.trim()) ?? [];
-    if (digits === undefined) throw unparsableOutput(source, 'a time', text);
+    if (digits === undefined) throw createUnparsableOutputError(source, 'a time', text);
     const ms = Math.floor(Number(digits) / 1000);
     // A disabled timer reports the largest 64-bit number, which is not a valid date.
     return ms === 0 || Number.isNaN(new Date(ms).getTime()) ? undefined : ms;
@@ -70,7 +70,7 @@ export function proxrollServiceLogQuery(invocation: string): Query<readonly stri
 
 /** This has no effect if the service is already running. */
 export async function startProxrollService(hostShell: HostShell): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', serviceUnit));
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', serviceUnit));
 }
 
 const webUiSockets = ['proxroll-page-act.socket', 'proxroll-page.socket'] as const;
@@ -83,7 +83,7 @@ export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', webUiSockets[1], '--property=ActiveState,UnitFileState'),
   (text, source) => {
     const { ActiveState: active, UnitFileState: enabled } = parseUnitProperties(text);
-    if (active === undefined) throw unparsableOutput(source, 'ActiveState', text);
+    if (active === undefined) throw createUnparsableOutputError(source, 'ActiveState', text);
     return active === 'active' ? 'on' : enabled === 'enabled' ? 'broken' : 'off';
   },
 );
@@ -94,15 +94,21 @@ export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
  * @throws CommandFailedError if its port is in use.
  */
 export async function enableWebUi(hostShell: HostShell): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'enable', '--quiet', '--now', ...webUiSockets));
+  await runCommandOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'enable', '--quiet', '--now', ...webUiSockets),
+  );
 }
 
 /** Stops the web UI and revokes its read access to the state folder. This has no effect if it is already disabled. */
 export async function disableWebUi(hostShell: HostShell): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'disable', '--quiet', '--now', ...webUiSockets));
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
+  await runCommandOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'disable', '--quiet', '--now', ...webUiSockets),
+  );
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
   const sharedFiles = ['/var/lib/proxroll', '-group', 'proxroll-page'] as const;
-  await runOrThrow(
+  await runCommandOrThrow(
     hostShell,
     mutatingCommand(
       commandTimeoutsMs.file,

@@ -5,14 +5,22 @@ import type { Argv, ShellCommand } from '../../ports/shell.ts';
 import {
   mutatingCommand,
   CommandFailedError,
-  runOrThrow,
-  assertNotOption,
+  runCommandOrThrow,
+  assertNotCliOption,
   readOnlyCommand,
   commandTimeoutsMs,
   type HostShell,
 } from '../core/command.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
-import { rawQuery, runQuery, nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import {
+  rawQuery,
+  runQuery,
+  nonEmptyLines,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+  type CommandOutputOrigin,
+} from '../core/query.ts';
 import { proxrollUnitPattern, rebootUnitName } from './unit-names.ts';
 
 export interface TransientUnit {
@@ -49,7 +57,7 @@ export async function startTransientUnit(hostShell: HostShell, unit: TransientUn
 }
 
 /** `absent` means that the unit was never started or disappeared with a reboot. */
-export type UnitState =
+export type SystemdUnitState =
   | { readonly kind: 'absent' }
   | { readonly kind: 'working' }
   | { readonly kind: 'succeeded' }
@@ -57,10 +65,10 @@ export type UnitState =
   | { readonly kind: 'failed'; readonly result: string; readonly exitStatus: number };
 
 /** Source: `man systemctl`, `man systemd.exec`. */
-export function unitStateQuery(unit: string): Query<UnitState> {
+export function unitStateQuery(unit: string): Query<SystemdUnitState> {
   const properties = 'LoadState,ActiveState,SubState,Result,ExecMainStatus';
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', assertNotOption(unit), `--property=${properties}`),
+    readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', assertNotCliOption(unit), `--property=${properties}`),
     parseUnitState,
   );
 }
@@ -70,7 +78,7 @@ export function parseUnitProperties(text: string): Readonly<Record<string, strin
   return Object.fromEntries(Array.from(text.matchAll(/^([^=\n\r\u2028\u2029]+)=(.*)$/gm), ([, name = '', value = '']) => [name, value]));
 }
 
-function parseUnitState(text: string, source: OutputOrigin): UnitState {
+function parseUnitState(text: string, source: CommandOutputOrigin): SystemdUnitState {
   const {
     LoadState: load,
     ActiveState: active = '',
@@ -79,7 +87,7 @@ function parseUnitState(text: string, source: OutputOrigin): UnitState {
     ExecMainStatus: status = '0',
   } = parseUnitProperties(text);
   const failed = { kind: 'failed', result, exitStatus: Number(status) } as const;
-  if (load === undefined) throw unparsableOutput(source, 'LoadState', text);
+  if (load === undefined) throw createUnparsableOutputError(source, 'LoadState', text);
   if (load === 'not-found') return { kind: 'absent' };
   switch (active) {
     // Someone stopped the unit manually, so its result is unknown.
@@ -96,7 +104,7 @@ function parseUnitState(text: string, source: OutputOrigin): UnitState {
     case 'failed':
       return failed;
     default:
-      throw unparsableOutput(source, 'ActiveState', active);
+      throw createUnparsableOutputError(source, 'ActiveState', active);
   }
 }
 
@@ -113,17 +121,17 @@ export const waitForUnitScript =
 /** Returns `unknown` if the program had already exited, or if the host lacks the tools to wait for it. */
 export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unknown'> {
   return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.unitEnd, 'sh', '-c', waitForUnitScript, 'unit-end', assertNotOption(unit)),
+    readOnlyCommand(commandTimeoutsMs.unitEnd, 'sh', '-c', waitForUnitScript, 'unit-end', assertNotCliOption(unit)),
     ({ exitCode }) => (exitCode === 0 ? 'ended' : exitCode === timeoutExitCode ? 'at-work' : 'unknown'),
   );
 }
 
 /** An upgrade of two thousand packages writes about half of this limit. */
-export const maxLogBytes = 1_000_000;
+export const maxUnitLogBytes = 1_000_000;
 
 /** Redacts secrets. If `tail -c` truncated the log, the first line is dropped, because a partial secret would not be recognised. */
 export function sanitizeLogTail(text: string): string {
-  const isComplete = Buffer.byteLength(text) < maxLogBytes;
+  const isComplete = Buffer.byteLength(text) < maxUnitLogBytes;
   return redactLikelySecrets(isComplete ? text : text.slice(text.indexOf('\n') + 1));
 }
 
@@ -141,7 +149,7 @@ export function unitLogQuery(unit: string, lines: number): Query<string> {
       'unit-log',
       `--unit=${unit}`,
       `--lines=${lines}`,
-      `${maxLogBytes}`,
+      `${maxUnitLogBytes}`,
     ),
     sanitizeLogTail,
   );
@@ -164,7 +172,7 @@ export function newUnitLogLinesQuery(unit: string, skipLines: number): Query<str
       'unit-log',
       `--unit=${unit}`,
       `${skipLines + 1}`,
-      `${maxLogBytes}`,
+      `${maxUnitLogBytes}`,
     ),
     redactLikelySecrets,
   );
@@ -185,17 +193,17 @@ export function getLogSinceLastStart(log: string, unit: string): string {
 
 /** Stops a unit and its program. It succeeds even if the unit does not exist. */
 export async function stopUnit(hostShell: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotOption(unit)));
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotCliOption(unit)));
 }
 
 /** Removes a unit that has succeeded. This needs a shorter timeout than `stopUnit`, because there is no process left to wait for. */
 export async function removeSucceededUnit(hostShell: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotOption(unit)));
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotCliOption(unit)));
 }
 
 /** Removes a failed unit so that its name can be reused. It succeeds even if the unit does not exist. */
 export async function resetFailedUnit(hostShell: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotOption(unit)));
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotCliOption(unit)));
 }
 
 /** Lists proxroll's transient units, sorted by name. Timers keep their suffix, and services do not. */
@@ -214,7 +222,7 @@ export const isShuttingDownQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-system-running'),
   (result, source) => {
     const word = result.stdout.trim();
-    if (!systemStates.test(word)) throw unparsableOutput(source, 'the state of the system', word || result.stderr);
+    if (!systemStates.test(word)) throw createUnparsableOutputError(source, 'the state of the system', word || result.stderr);
     return word === 'stopping';
   },
 );
@@ -225,7 +233,7 @@ export const runsSystemdQuery: Query<boolean> = rawQuery(
   ({ exitCode, stdout, stderr }, source) => {
     const word = stdout.trim();
     if (exitCode === 127 || word === 'offline') return false;
-    if (!systemStates.test(word)) throw unparsableOutput(source, 'the state of the system', word || stderr);
+    if (!systemStates.test(word)) throw createUnparsableOutputError(source, 'the state of the system', word || stderr);
     return true;
   },
 );
@@ -254,11 +262,11 @@ const nodeServices = [
  * Maps each of `nodeServices` to its state, such as `active`, `inactive` or `failed`. The exit code is ignored, because it is 0 only if all
  * are active.
  */
-export const nodeServicesQuery: Query<Readonly<Record<string, string>>> = rawQuery(
+export const pveServiceStatesQuery: Query<Readonly<Record<string, string>>> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', ...nodeServices),
   (result, source) => {
     const states = nonEmptyLines(result.stdout).map((line) => line.trim());
-    if (states.length !== nodeServices.length) throw unparsableOutput(source, 'the unit states', result.stdout || result.stderr);
+    if (states.length !== nodeServices.length) throw createUnparsableOutputError(source, 'the unit states', result.stdout || result.stderr);
     return Object.fromEntries(nodeServices.map((name, index) => [name, states[index] ?? '']));
   },
 );
@@ -284,7 +292,7 @@ export function rebootCommand(run: string, method: keyof typeof rebootVerbs = 'n
  * that it has rebooted.
  */
 export async function scheduleReboot(hostShell: HostShell, run: string, method?: keyof typeof rebootVerbs): Promise<void> {
-  await runOrThrow(hostShell, rebootCommand(run, method));
+  await runCommandOrThrow(hostShell, rebootCommand(run, method));
 }
 
 /** Some systemd versions print a bullet before the name of a failed unit. */

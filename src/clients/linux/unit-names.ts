@@ -12,23 +12,23 @@ export function assertValidRunId(run: string): string {
 
 const unitNameBuilder = (purpose: string) => (run: string) => `proxroll-${purpose}-${assertValidRunId(run)}`;
 
-export const refreshUnitName = unitNameBuilder('refresh');
+export const packageListRefreshUnitName = unitNameBuilder('refresh');
 export const downloadUnitName = unitNameBuilder('fetch');
 export const upgradeUnitName = unitNameBuilder('upgrade');
 /** This unit finishes an interrupted upgrade. */
-export const repairUnitName = unitNameBuilder('repair');
+export const upgradeRepairUnitName = unitNameBuilder('repair');
 export const cleanupUnitName = unitNameBuilder('clean');
 export const settingsUnitName = unitNameBuilder('settings');
 export const rebootUnitName = unitNameBuilder('reboot');
 /** This unit is a timer on other nodes. It sends an alert if the node that runs proxroll does not come back from its reboot. */
-export const guardUnitName = unitNameBuilder('guard');
+export const rebootGuardUnitName = unitNameBuilder('guard');
 
 export function exporterUnitName(kind: string, run: string): string {
   return unitNameBuilder(`exporter-${kind}`)(run);
 }
 
 /** @param attempt The attempt number, which gives each retry its own unit. */
-export function guestUnitName(vmid: number, run: string, attempt: number): string {
+export function guestOperationUnitName(vmid: number, run: string, attempt: number): string {
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-${attempt}`;
 }
 

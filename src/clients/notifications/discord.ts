@@ -19,8 +19,8 @@ import {
   describeHttpResponse,
   truncateWithEllipsis,
   buildJsonPostRequest,
-  buildRetryLaterDelivery,
-  buildProbeRequest,
+  buildRetryLaterResult,
+  buildReceiverProbeRequest,
 } from '../core/web-service.ts';
 
 const limits = {
@@ -62,7 +62,7 @@ export function buildDiscordRequest({ url }: DiscordReceiver, message: Notificat
 }
 
 export function buildDiscordProbe({ url }: DiscordReceiver): HttpRequest {
-  return buildProbeRequest(url);
+  return buildReceiverProbeRequest(url);
 }
 
 /** These numbers come from Discord's API documentation, "Component Reference". */
@@ -114,6 +114,6 @@ export function parseDiscordResponse(response: HttpResponse): DeliveryResult {
   if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
   const { message, code, retry_after } = parseJsonResponse(response, errorSchema) ?? {};
   const why = describeHttpResponse(response, [message, code === undefined ? undefined : `code ${code}`]);
-  if (response.status === 429) return buildRetryLaterDelivery(why, response, retry_after);
+  if (response.status === 429) return buildRetryLaterResult(why, response, retry_after);
   return response.status >= 500 ? { kind: 'later', why } : { kind: 'refused', why };
 }

@@ -16,7 +16,7 @@ import {
   truncateWithEllipsis,
   classifyDeliveryResponse,
   buildJsonPostRequest,
-  buildProbeRequest,
+  buildReceiverProbeRequest,
 } from '../core/web-service.ts';
 
 /** From priority 4 the phone plays a sound, and from 8 it keeps ringing. */
@@ -35,7 +35,7 @@ export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, me
 
 /** Checks that the server responds. The token can only be verified by sending a message. */
 export function buildGotifyProbe({ server, trusts }: GotifyReceiver): HttpRequest {
-  return buildProbeRequest(`${server}/version`, trusts);
+  return buildReceiverProbeRequest(`${server}/version`, trusts);
 }
 
 const errorSchema = z.object({ error: z.string().optional(), errorDescription: z.string().optional() });

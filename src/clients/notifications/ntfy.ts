@@ -17,7 +17,7 @@ import {
   truncateWithEllipsis,
   classifyDeliveryResponse,
   buildJsonPostRequest,
-  buildProbeRequest,
+  buildReceiverProbeRequest,
 } from '../core/web-service.ts';
 
 /** ntfy treats a message of 4096 bytes or more as an attachment, which a default server rejects. */
@@ -50,7 +50,7 @@ export function buildNtfyRequest({ server, topic, token, click, trusts }: NtfyRe
  * Write access to the topic can only be verified by sending a message.
  */
 export function buildNtfyProbe({ server, token, trusts }: NtfyReceiver): HttpRequest {
-  return buildProbeRequest(`${server}/v1/health`, trusts, token === undefined ? undefined : { authorization: `Bearer ${token}` });
+  return buildReceiverProbeRequest(`${server}/v1/health`, trusts, token === undefined ? undefined : { authorization: `Bearer ${token}` });
 }
 
 const errorSchema = z.object({ error: z.string().optional(), code: z.number().optional() });

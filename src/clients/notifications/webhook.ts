@@ -9,7 +9,7 @@ import {
 } from '../../model/notifications/message.ts';
 import type { DeliveryResult, WebhookReceiver } from '../../model/notifications/receiver.ts';
 import { getUrlOrigin, type HttpResponse, type HttpRequest } from '../../ports/http.ts';
-import { classifyDeliveryResponse, notificationTimeoutMs, buildProbeRequest } from '../core/web-service.ts';
+import { classifyDeliveryResponse, notificationTimeoutMs, buildReceiverProbeRequest } from '../core/web-service.ts';
 
 export function buildWebhookRequest(receiver: WebhookReceiver, message: NotificationMessage): HttpRequest {
   const { url, method, headers, contentType, template, trusts } = receiver;
@@ -29,7 +29,7 @@ export function buildWebhookRequest(receiver: WebhookReceiver, message: Notifica
 
 /** Requests the host's root URL, because a request to the webhook URL itself might trigger an action. */
 export function buildWebhookProbe({ url, trusts }: WebhookReceiver): HttpRequest {
-  return { ...buildProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
+  return { ...buildReceiverProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
 }
 
 export function parseWebhookResponse(response: HttpResponse): DeliveryResult {

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { BackupServerTask } from '../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { lenientNumber, lenientString, jsonQuery, optionalField } from '../core/lenient-json.ts';
+import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
 
 export const backupServerPackage = 'proxmox-backup-server';
@@ -10,9 +10,9 @@ export const backupServerPackage = 'proxmox-backup-server';
 const taskSchema = z.object({
   starttime: lenientNumber,
   worker_type: z.string(),
-  worker_id: optionalField(lenientString),
+  worker_id: optionalJsonField(lenientString),
   user: z.string(),
-  endtime: optionalField(lenientNumber),
+  endtime: optionalJsonField(lenientNumber),
 });
 
 /** A reboot may safely interrupt these tasks. All other types block it, including unknown ones. */

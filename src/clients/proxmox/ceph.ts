@@ -3,17 +3,32 @@ import { z } from 'zod';
 import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import type { CephFacts } from '../../model/cluster/cluster-state.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
-import { mutatingCommand, runOrThrow, assertNotOption, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import {
+  mutatingCommand,
+  runCommandOrThrow,
+  assertNotCliOption,
+  readOnlyCommand,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../core/command.ts';
 import {
   lenientBoolean,
   lenientNumber,
   lenientString,
   jsonQuery,
-  splitSortedList,
-  optionalField,
+  splitAndSortList,
+  optionalJsonField,
   parseJsonOutput,
 } from '../core/lenient-json.ts';
-import { rawQuery, runQuery, runQueries, errorToUnknownValue, optionalFileQuery, unparsableOutput, type Query } from '../core/query.ts';
+import {
+  rawQuery,
+  runQuery,
+  runQueries,
+  errorToUnknownValue,
+  optionalFileQuery,
+  createUnparsableOutputError,
+  type Query,
+} from '../core/query.ts';
 
 /**
  * Checks whether the cluster runs its own Ceph. Run no other Ceph query if it does not. A ceph.conf without a monitor is left over from an
@@ -26,12 +41,12 @@ export const cephConfiguredQuery: Query<boolean> = configQuery(false, (text) =>
 /** Lists Ceph's public and cluster networks in CIDR notation, such as `10.0.0.0/24`. */
 export const cephNetworksQuery: Query<readonly string[]> = configQuery([], (text) => {
   const lines = text.matchAll(/^[ \t]*(?:public|cluster)[ _-]network[ \t]*=[ \t]*([^#;\n]*)/gm);
-  return [...new Set([...lines].flatMap(([, networks]) => splitSortedList(networks)))];
+  return [...new Set([...lines].flatMap(([, networks]) => splitAndSortList(networks)))];
 });
 
 function configQuery<T>(missing: T, parse: (text: string) => T): Query<T> {
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/ceph.conf'), missing, (text, source) => {
-    if (!/^[ \t]*\[\w[^\]\n]*\]/m.test(text)) throw unparsableOutput(source, 'a section', undefined);
+    if (!/^[ \t]*\[\w[^\]\n]*\]/m.test(text)) throw createUnparsableOutputError(source, 'a section', undefined);
     return parse(text);
   });
 }
@@ -49,16 +64,18 @@ const osdCounts = { num_osds: lenientNumber, num_up_osds: lenientNumber };
 const statusSchema = z.object({
   health: z.object({
     status: z.string(),
-    checks: optionalField(z.record(z.string(), z.object({ severity: optionalField(z.string()), muted: optionalField(lenientBoolean) }))),
-    mutes: optionalField(z.array(z.object({ code: z.string() }))),
+    checks: optionalJsonField(
+      z.record(z.string(), z.object({ severity: optionalJsonField(z.string()), muted: optionalJsonField(lenientBoolean) })),
+    ),
+    mutes: optionalJsonField(z.array(z.object({ code: z.string() }))),
   }),
-  quorum_names: optionalField(z.array(z.string())),
-  monmap: optionalField(z.object({ num_mons: optionalField(lenientNumber), mons: optionalField(z.array(z.unknown())) })),
+  quorum_names: optionalJsonField(z.array(z.string())),
+  monmap: optionalJsonField(z.object({ num_mons: optionalJsonField(lenientNumber), mons: optionalJsonField(z.array(z.unknown())) })),
   // Ceph Octopus and older releases nest the counts one level deeper.
   osdmap: z.union([z.object(osdCounts), z.object({ osdmap: z.object(osdCounts) }).transform((outer) => outer.osdmap)]),
   pgmap: z.object({
-    num_pgs: optionalField(lenientNumber),
-    pgs_by_state: optionalField(z.array(z.object({ state_name: z.string(), count: lenientNumber }))),
+    num_pgs: optionalJsonField(lenientNumber),
+    pgs_by_state: optionalJsonField(z.array(z.object({ state_name: z.string(), count: lenientNumber }))),
   }),
 });
 
@@ -90,7 +107,9 @@ export const cephStatusQuery: Query<CephStatus> = jsonQuery(
 );
 
 const treeSchema = z.object({
-  nodes: z.array(z.object({ id: lenientNumber, name: lenientString, type: z.string(), children: optionalField(z.array(lenientNumber)) })),
+  nodes: z.array(
+    z.object({ id: lenientNumber, name: lenientString, type: z.string(), children: optionalJsonField(z.array(lenientNumber)) }),
+  ),
 });
 
 /** Maps each host to its sorted OSD ids. Hosts without OSDs are included. */
@@ -109,8 +128,8 @@ export const osdTreeQuery: Query<Readonly<Record<string, readonly number[]>>> = 
 );
 
 const dumpSchema = z.object({
-  flags: optionalField(z.string()),
-  crush_node_flags: optionalField(z.record(z.string(), z.array(z.string()))),
+  flags: optionalJsonField(z.string()),
+  crush_node_flags: optionalJsonField(z.record(z.string(), z.array(z.string()))),
 });
 
 /** Ceph sets these flags by itself and never removes them. */
@@ -125,13 +144,13 @@ export const osdFlagsQuery: Query<{ readonly nooutHosts: readonly string[]; read
       .filter(([, set]) => set.includes('noout'))
       .map(([host]) => host)
       .sort(),
-    ...(flags === undefined ? {} : { flags: splitSortedList(flags).filter((flag) => !formatFlags.includes(flag)) }),
+    ...(flags === undefined ? {} : { flags: splitAndSortList(flags).filter((flag) => !formatFlags.includes(flag)) }),
   }),
 );
 
 const mgrSchema = z.object({
-  active_name: optionalField(lenientString),
-  standbys: optionalField(z.array(z.object({ name: lenientString }))),
+  active_name: optionalJsonField(lenientString),
+  standbys: optionalJsonField(z.array(z.object({ name: lenientString }))),
 });
 
 /** `active` is an empty string if no manager is active. */
@@ -156,7 +175,7 @@ export async function readCephFacts(hostShell: HostShell): Promise<QueryResult<C
 
 export type OsdStopSafety = { readonly safe: true } | { readonly safe: false; readonly why: string };
 
-const safetySchema = z.object({ ok_to_stop: lenientBoolean, num_not_ok_pgs: optionalField(lenientNumber) });
+const safetySchema = z.object({ ok_to_stop: lenientBoolean, num_not_ok_pgs: optionalJsonField(lenientNumber) });
 
 /** Checks whether all these OSDs can stop at the same time without making data unavailable. */
 export function osdOkToStopQuery(osds: readonly number[]): Query<OsdStopSafety> {
@@ -174,9 +193,9 @@ export function osdOkToStopQuery(osds: readonly number[]): Query<OsdStopSafety> 
 
 /** Sets or clears the `noout` flag for one host, not for the whole cluster. It is safe to repeat. */
 export async function setCephNoout(hostShell: HostShell, host: string, wanted: 'set' | 'unset'): Promise<void> {
-  await runOrThrow(
+  await runCommandOrThrow(
     hostShell,
-    mutatingCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', `${wanted}-group`, 'noout', assertNotOption(host)),
+    mutatingCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', `${wanted}-group`, 'noout', assertNotCliOption(host)),
   );
 }
 

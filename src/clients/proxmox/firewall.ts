@@ -3,18 +3,18 @@ import { z } from 'zod';
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { jsonQuery } from '../core/lenient-json.ts';
 import { pveshGetCommand } from './pvesh.ts';
-import { matchOrThrow, textQuery, type Query } from '../core/query.ts';
+import { matchOutputOrThrow, textQuery, type Query } from '../core/query.ts';
 
 export const firewallEnabledQuery: Query<boolean> = textQuery(
   readOnlyCommand(commandTimeoutsMs.pvesh, 'pve-firewall', 'status'),
-  (text, source) => matchOrThrow(text, /^Status: (enabled|disabled)\//m, 'Status', source)[0] === 'enabled',
+  (text, source) => matchOutputOrThrow(text, /^Status: (enabled|disabled)\//m, 'Status', source)[0] === 'enabled',
 );
 
 /** Returns the network from which the firewall always allows access to the Proxmox VE web interface. */
 export const firewallLocalNetworkQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.pvesh, 'pve-firewall', 'localnet'),
   (text, source) =>
-    matchOrThrow(text, /^using (?:detected|user defined) local_network: ([0-9a-f.:]+(?:\/\d+)?)$/im, 'local_network', source)[0],
+    matchOutputOrThrow(text, /^using (?:detected|user defined) local_network: ([0-9a-f.:]+(?:\/\d+)?)$/im, 'local_network', source)[0],
 );
 
 /** Checks whether the administrator has created the IP set `management`. If not, the API rejects rules that refer to it. */

@@ -4,16 +4,16 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../model/cluster/cluster-state.ts';
 import {
   mutatingCommand,
-  runOrThrow,
-  assertNotOption,
+  runCommandOrThrow,
+  assertNotCliOption,
   commandTimeoutsMs,
   readOnlyCommand,
   UnparsableOutputError,
   type HostShell,
 } from '../core/command.ts';
-import { lenientBoolean, lenientNumber, jsonQuery, optionalField, parseJsonOutput } from '../core/lenient-json.ts';
+import { lenientBoolean, lenientNumber, jsonQuery, optionalJsonField, parseJsonOutput } from '../core/lenient-json.ts';
 import { pveshGetCommand } from './pvesh.ts';
-import { rawQuery, runQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
+import { rawQuery, runQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../core/query.ts';
 import { groupGrepLinesByFile } from './cluster/pmxcfs.ts';
 
 /**
@@ -21,34 +21,40 @@ import { groupGrepLinesByFile } from './cluster/pmxcfs.ts';
  * (LRM).
  */
 export const haManagerStatusSchema = z.object({
-  manager_status: optionalField(
+  manager_status: optionalJsonField(
     z.object({
-      master_node: optionalField(z.string()),
-      timestamp: optionalField(lenientNumber),
-      node_status: optionalField(z.record(z.string(), z.string())),
-      node_request: optionalField(z.record(z.string(), optionalField(z.object({ maintenance: optionalField(lenientBoolean) })))),
-      service_status: optionalField(
+      master_node: optionalJsonField(z.string()),
+      timestamp: optionalJsonField(lenientNumber),
+      node_status: optionalJsonField(z.record(z.string(), z.string())),
+      node_request: optionalJsonField(
+        z.record(z.string(), optionalJsonField(z.object({ maintenance: optionalJsonField(lenientBoolean) }))),
+      ),
+      service_status: optionalJsonField(
         z.record(
           z.string(),
           z.object({
-            node: optionalField(z.string()),
+            node: optionalJsonField(z.string()),
             state: z.string(),
-            target: optionalField(z.string()),
-            maintenance_node: optionalField(z.string()),
+            target: optionalJsonField(z.string()),
+            maintenance_node: optionalJsonField(z.string()),
           }),
         ),
       ),
     }),
   ),
-  lrm_status: optionalField(
+  lrm_status: optionalJsonField(
     z.record(
       z.string(),
-      optionalField(
-        z.object({ mode: optionalField(z.string()), state: optionalField(z.string()), timestamp: optionalField(lenientNumber) }),
+      optionalJsonField(
+        z.object({
+          mode: optionalJsonField(z.string()),
+          state: optionalJsonField(z.string()),
+          timestamp: optionalJsonField(lenientNumber),
+        }),
       ),
     ),
   ),
-  quorum: optionalField(z.object({ node: optionalField(z.string()), quorate: optionalField(lenientBoolean) })),
+  quorum: optionalJsonField(z.object({ node: optionalJsonField(z.string()), quorate: optionalJsonField(lenientBoolean) })),
 });
 
 /** Timestamps are seconds since the epoch. */
@@ -68,7 +74,7 @@ export interface HaResource {
   readonly requested: string;
 }
 
-const resourcesSchema = z.array(z.object({ sid: z.string().min(1), state: optionalField(z.string()) }));
+const resourcesSchema = z.array(z.object({ sid: z.string().min(1), state: optionalJsonField(z.string()) }));
 
 export const haResourcesQuery: Query<readonly HaResource[]> = jsonQuery(pveshGetCommand('/cluster/ha/resources'), resourcesSchema, (rows) =>
   rows.map(({ sid, state }): HaResource => ({ sid, requested: normalizeHaRequestedState(state) })).sort((a, b) => (a.sid < b.sid ? -1 : 1)),
@@ -144,15 +150,18 @@ function buildHaServices(status: HaManagerStatus, resources: readonly HaResource
  * ignores a target that is offline or forbidden by HA rules. It is safe to repeat.
  */
 export async function requestHaMove(hostShell: HostShell, sid: string, node: string): Promise<void> {
-  await runOrThrow(
+  await runCommandOrThrow(
     hostShell,
-    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'migrate', assertNotOption(sid), assertNotOption(node)),
+    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'migrate', assertNotCliOption(sid), assertNotCliOption(node)),
   );
 }
 
 /** Asks HA to change the state of a service. This only queues the request, which the HA manager applies later. */
 export async function requestHaState(hostShell: HostShell, sid: string, state: string): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotOption(sid), '--state', state));
+  await runCommandOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotCliOption(sid), '--state', state),
+  );
 }
 
 /**
@@ -163,9 +172,9 @@ export async function requestHaState(hostShell: HostShell, sid: string, state: s
  * @throws ShellError if the command could not be run.
  */
 export async function requestHaMaintenance(hostShell: HostShell, node: string, action: 'enable' | 'disable'): Promise<void> {
-  await runOrThrow(
+  await runCommandOrThrow(
     hostShell,
-    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'node-maintenance', action, assertNotOption(node)),
+    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'node-maintenance', action, assertNotCliOption(node)),
   );
 }
 
@@ -204,7 +213,7 @@ export const haFilesQuery: Query<HaStatusAndResources | undefined> = rawQuery(
     const hasSentinel = result.stdout.includes(`/etc/pve/${sentinelFile}:`);
     // Exit code 2 means that a file is missing or disappeared while grep ran.
     if (result.exitCode > 2 || (result.exitCode !== 0 && !hasSentinel)) throw fail();
-    if (!hasSentinel) throw unparsableOutput(source, `/etc/pve/${sentinelFile}`, result.stdout);
+    if (!hasSentinel) throw createUnparsableOutputError(source, `/etc/pve/${sentinelFile}`, result.stdout);
     try {
       return parseHaFiles(result.stdout, source);
     } catch (error) {
@@ -214,7 +223,7 @@ export const haFilesQuery: Query<HaStatusAndResources | undefined> = rawQuery(
   },
 );
 
-function parseHaFiles(stdout: string, source: OutputOrigin): HaStatusAndResources {
+function parseHaFiles(stdout: string, source: CommandOutputOrigin): HaStatusAndResources {
   const files = groupGrepLinesByFile(stdout, source);
   const json = (path: string) => files.get(path)?.join('\n') ?? '{}';
   const lrms = [...files.keys()].flatMap((path) => /^nodes\/([^/]+)\/lrm_status$/.exec(path)?.[1] ?? []);
@@ -235,7 +244,7 @@ function parseHaFiles(stdout: string, source: OutputOrigin): HaStatusAndResource
  * @throws UnparsableOutputError for a line that Proxmox VE would ignore or a state that is given twice, so that `pvesh` decides what it
  *   means.
  */
-function parseHaResources(lines: readonly string[], source: OutputOrigin): readonly HaResource[] {
+function parseHaResources(lines: readonly string[], source: CommandOutputOrigin): readonly HaResource[] {
   const resources = new Map<string, HaResource>();
   let currentSid: string | undefined;
   let hasState = false;
@@ -248,11 +257,11 @@ function parseHaResources(lines: readonly string[], source: OutputOrigin): reado
       currentSid = `${type.toLowerCase()}:${name}`;
       hasState = false;
       resources.set(currentSid, { sid: currentSid, requested: normalizeHaRequestedState(undefined) });
-    } else if (key === undefined || currentSid === undefined) throw unparsableOutput(source, 'a line of ha/resources.cfg', line);
+    } else if (key === undefined || currentSid === undefined) throw createUnparsableOutputError(source, 'a line of ha/resources.cfg', line);
     else if (key === 'state') {
       const value = rest.trim();
       if (hasState || !/^(started|stopped|enabled|disabled|ignored)$/.test(value))
-        throw unparsableOutput(source, `the state of ${currentSid}`, line);
+        throw createUnparsableOutputError(source, `the state of ${currentSid}`, line);
       hasState = true;
       resources.set(currentSid, { sid: currentSid, requested: normalizeHaRequestedState(value) });
     }

@@ -7,12 +7,14 @@ import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { TaskFacts } from '../../model/cluster/node.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
-import { withLargeOutputLimit, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../core/command.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalField } from '../core/lenient-json.ts';
+import { withLargeOutputLimit, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';
+import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
 
 export function pveshGetCommand(path: string): ShellCommand {
-  return withLargeOutputLimit(readOnlyCommand(commandTimeoutsMs.pvesh, 'pvesh', 'get', assertNotOption(path), '--output-format', 'json'));
+  return withLargeOutputLimit(
+    readOnlyCommand(commandTimeoutsMs.pvesh, 'pvesh', 'get', assertNotCliOption(path), '--output-format', 'json'),
+  );
 }
 
 export type QdeviceState =
@@ -21,10 +23,10 @@ export type QdeviceState =
   | { readonly kind: 'configured'; readonly state: string; readonly algorithm?: string; readonly host?: string };
 
 const qdeviceSchema = z.object({
-  State: optionalField(lenientString),
-  Algorithm: optionalField(lenientString),
-  Model: optionalField(lenientString),
-  'QNetd host': optionalField(lenientString),
+  State: optionalJsonField(lenientString),
+  Algorithm: optionalJsonField(lenientString),
+  Model: optionalJsonField(lenientString),
+  'QNetd host': optionalJsonField(lenientString),
 });
 
 /** Reads the state of the quorum device. It fails on a standalone node. */
@@ -55,11 +57,11 @@ const tasksSchema = z.array(
     upid: z.string().min(1),
     node: z.string().min(1),
     type: z.string(),
-    id: optionalField(lenientString),
-    user: optionalField(z.string()),
+    id: optionalJsonField(lenientString),
+    user: optionalJsonField(z.string()),
     starttime: lenientNumber,
-    endtime: optionalField(lenientNumber),
-    status: optionalField(lenientString),
+    endtime: optionalJsonField(lenientNumber),
+    status: optionalJsonField(lenientString),
   }),
 );
 
@@ -81,7 +83,11 @@ export interface BackupJob {
 }
 
 const backupJobsSchema = z.array(
-  z.object({ storage: optionalField(lenientString), enabled: optionalField(lenientBoolean), 'next-run': optionalField(lenientNumber) }),
+  z.object({
+    storage: optionalJsonField(lenientString),
+    enabled: optionalJsonField(lenientBoolean),
+    'next-run': optionalJsonField(lenientNumber),
+  }),
 );
 
 export const backupJobsQuery: Query<readonly BackupJob[]> = jsonQuery(pveshGetCommand('/cluster/backup'), backupJobsSchema, (jobs) =>

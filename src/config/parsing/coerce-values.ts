@@ -5,7 +5,7 @@
 import type { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
 import { parseQuantity } from './quantity.ts';
 import { inlineSecretMessage } from '../sections/receivers.ts';
 import { configSchema } from '../schema.ts';
@@ -63,12 +63,12 @@ function applyChanges(value: unknown, { replacement: instead, below }: ChangeTre
     return change === undefined ? entry : applyChanges(entry, change);
   };
   if (Array.isArray(value)) return value.map((entry: unknown, index) => convertEntry(entry, `${index}`));
-  return isMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, convertEntry(entry, key)])) : value;
+  return isYamlMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, convertEntry(entry, key)])) : value;
 }
 
 function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   // A list with one item stands for that item, as in `drain: [always]`.
-  if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(rawValue) && rawValue.length === 1 && !isMapping(rawValue[0]))
+  if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(rawValue) && rawValue.length === 1 && !isYamlMapping(rawValue[0]))
     return rawValue[0];
   if (issue.code === 'invalid_value') return matchChoice(issue.values.map(String), rawValue) ?? rawValue;
   if (issue.code === 'invalid_union')
@@ -80,10 +80,10 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   // `guests: shutdown` sets the default policy.
   if (expected === 'object' && issue.path.join('.') === 'guests' && typeof rawValue === 'string') return { default: rawValue };
   // Windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
-  if (expected === 'array' && issue.path[0] === 'windows' && isMapping(rawValue))
+  if (expected === 'array' && issue.path[0] === 'windows' && isYamlMapping(rawValue))
     return Object.entries(rawValue).map((entry) => entry.join(' '));
   // An exporter may list its machines directly, as in `node: [nas, pve1]`.
-  if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isMapping(rawValue) && rawValue !== null)
+  if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isYamlMapping(rawValue) && rawValue !== null)
     return { on: rawValue };
   if (issue.message === inlineSecretMessage && typeof rawValue === 'string' && secretFilePattern.test(rawValue)) return { file: rawValue };
   if (expected === 'array' && typeof rawValue === 'number') return [rawValue];
@@ -149,7 +149,7 @@ function parseBoolean(rawValue: unknown): boolean | undefined {
 /** Converts a list whose items look like `110: dns1`, or like `name: nas` with further settings. */
 function convertListToMapping(list: readonly unknown[], path: readonly PropertyKey[]): unknown {
   const entries = list.flatMap((entry): readonly (readonly [string, unknown])[] => {
-    if (!isMapping(entry)) return [];
+    if (!isYamlMapping(entry)) return [];
     const [first, ...more] = Object.entries(entry);
     if (first !== undefined && more.length === 0) return [first];
     const { [path[1] === 'patch' ? 'vmid' : 'name']: name, ...others } = entry;
@@ -186,7 +186,7 @@ function normalizeWord(word: string): string {
 
 /** Splits a value such as `host: ssh://admin@192.0.2.6:2222` into the settings `host`, `user` and `port`. */
 function splitHostUrls(config: unknown): unknown {
-  if (!isMapping(config)) return config;
+  if (!isYamlMapping(config)) return config;
   const groups: readonly (readonly [group: string, key: string | undefined, usual: HostProtocol])[] = [
     ['machines', undefined, 'ssh'],
     ['certificates', 'npm', 'web'],
@@ -196,9 +196,9 @@ function splitHostUrls(config: unknown): unknown {
     const entries = config[group];
     const convertEntry = (entry: unknown): unknown => {
       if (key === undefined) return splitHostUrl(entry, defaultProtocol);
-      return isMapping(entry) && entry[key] !== undefined ? { ...entry, [key]: splitHostUrl(entry[key], defaultProtocol) } : entry;
+      return isYamlMapping(entry) && entry[key] !== undefined ? { ...entry, [key]: splitHostUrl(entry[key], defaultProtocol) } : entry;
     };
-    return isMapping(entries)
+    return isYamlMapping(entries)
       ? [[group, Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, convertEntry(entry)]))]]
       : [];
   });
@@ -217,7 +217,7 @@ const schemes: Readonly<Record<string, { readonly protocol: HostProtocol; readon
 
 function splitHostUrl(rawValue: unknown, defaultProtocol: HostProtocol): unknown {
   const entry = defaultProtocol === 'mail' && typeof rawValue === 'string' ? { host: rawValue } : rawValue;
-  if (!isMapping(entry) || entry['vmid'] !== undefined) return entry;
+  if (!isYamlMapping(entry) || entry['vmid'] !== undefined) return entry;
   const protocol = /unifi|ubiquiti/i.test(String(entry['kind'])) ? 'web' : defaultProtocol;
   const { ssh, ...others } = entry;
   const hostText = entry['host'] ?? (protocol === 'ssh' ? ssh : undefined);

@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
 import { findClosestMatch } from './did-you-mean.ts';
-import { listConfigKeys, isMapping, listAllowedConfigKeys, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { listConfigKeys, isYamlMapping, listAllowedConfigKeys, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
 import { parseMacAddress } from '../sections/value-schemas.ts';
 
 export interface SchemaProblem {
@@ -54,7 +54,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
     return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each entry needs a name: write ${findExample([group])}` }] : [];
   // If a mapping was given where a text or a mapping is allowed, only the problems inside the mapping are reported.
   const branch =
-    issue.code === 'invalid_union' && isMapping(found)
+    issue.code === 'invalid_union' && isYamlMapping(found)
       ? issue.errors.find((all) => all.length > 0 && !all.some(isAboutWholeValue))
       : undefined;
   if (branch !== undefined)
@@ -71,7 +71,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
       },
     ];
   const what = `${name} ${describeWrongValue(issue, path, getValueAtPath(rawValue, path) ?? found, value)}`;
-  const within = isMapping(found) ? path : issue.message.startsWith('needs ') ? path.slice(0, -1) : undefined;
+  const within = isYamlMapping(found) ? path : issue.message.startsWith('needs ') ? path.slice(0, -1) : undefined;
   return [{ path, at: 'value', what, ...(issue.code !== 'custom' || within === undefined ? {} : { missing: within }) }];
 }
 

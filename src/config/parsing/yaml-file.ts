@@ -17,11 +17,11 @@ import {
 import { findEncodingProblem } from '../../model/text/encoding.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 import {
-  findExcessiveNesting,
+  findExcessiveYamlNesting,
   findMarkdownFence,
   findGarbledYamlScalars,
   findDuplicateYamlKeys,
-  appendTypingHint,
+  appendYamlTypoHint,
   stripSourceFromYamlError,
   listYamlSyntaxProblems,
   type YamlProblemAtOffset,
@@ -58,12 +58,13 @@ export function parseYamlWithPositions(
   const problem = text.includes('\0') ? { what: findEncodingProblem(text) ?? '' } : findMarkdownFence(text);
   if (problem !== undefined) return { problems: [problem] };
   const rows = text.split('\n');
-  const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendTypingHint(what, rows[line - 1]) });
+  const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendYamlTypoHint(what, rows[line - 1]) });
   try {
     const found = parseTree(text, adjust);
     return { ...found, problems: found.problems.map(addHint) };
   } catch (error) {
-    if (error instanceof RangeError) return { problems: [{ ...findExcessiveNesting(text), what: 'the YAML is nested too deeply here' }] };
+    if (error instanceof RangeError)
+      return { problems: [{ ...findExcessiveYamlNesting(text), what: 'the YAML is nested too deeply here' }] };
     // The library throws this if expanding the aliases would use too much memory.
     if (error instanceof ReferenceError)
       return { problems: [{ what: `cannot be read as YAML: ${stripSourceFromYamlError(error.message)}` }] };

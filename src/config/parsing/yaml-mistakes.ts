@@ -27,7 +27,7 @@ export function findMarkdownFence(text: string): SyntaxProblem | undefined {
 }
 
 /** Returns the position at which the text is nested deeper than any real configuration. */
-export function findExcessiveNesting(text: string): { readonly line?: number; readonly column?: number } {
+export function findExcessiveYamlNesting(text: string): { readonly line?: number; readonly column?: number } {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
     for (const _ of parser.next(lexeme)) continue;
@@ -130,7 +130,7 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
  * Reports keys that appear by accident: `two` in `{ to: one, two }`, or `110:dns1` in `{ 110:dns1 }`. They are removed from the
  * document, so that the schema does not report them again.
  */
-export function removeStrayYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
+export function removeAccidentalYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
     Map: (_key, map) => {
@@ -171,7 +171,7 @@ export function findAmbiguousNumbers(document: Document): readonly YamlProblemAt
  *
  * @param row The line of the file that the problem is in.
  */
-export function appendTypingHint(what: string, row = ''): string {
+export function appendYamlTypoHint(what: string, row = ''): string {
   const isWithoutSpace = /^[ -]*([A-Za-z_]\w*|[1-9]\d{2,8}):[^\s/:]+( |$)(?!.*: )/.test(row);
   const hint = describeLookalikeCharacter(row) ?? (isWithoutSpace ? 'put a space after the colon' : undefined);
   return hint === undefined ? what : `${what}; ${hint}`;

@@ -131,7 +131,7 @@ export type MachineReference = z.infer<typeof machineReferenceSchema>;
 const writablePathPattern = /^\/(etc|var|run)\//;
 
 /** Returns why the service cannot write this file on its own node, or `undefined` if it can. */
-export function explainUnwritablePath(path: string): string | undefined {
+export function explainPathNotWritableByService(path: string): string | undefined {
   return writablePathPattern.test(path)
     ? undefined
     : `${path} is on proxroll's own node, where the service can only write under /etc, /var and /run`;
@@ -146,7 +146,7 @@ export function findUnwritableCertificateFiles(
     files?.on !== ownNode
       ? []
       : (['certificate', 'key'] as const).flatMap((key) => {
-          const what = explainUnwritablePath(files[key]);
+          const what = explainPathNotWritableByService(files[key]);
           return what === undefined ? [] : [{ path: ['certificates', name, 'files', key], what }];
         }),
   );

@@ -9,7 +9,7 @@ import {
   macAddressSchema,
   portSchema,
   sshLoginSchema,
-  userChosenNameSchema,
+  configEntryNameSchema,
   userNameSchema,
   vmidSchema,
 } from './value-schemas.ts';
@@ -50,7 +50,7 @@ const unifiControllerSchema = z
     login: z.strictObject({ user: z.string().min(1), password: secretSourceSchema }).optional(),
     ssh: z.strictObject({ user: z.string().min(1), password: secretSourceSchema.optional() }).optional(),
     action: z.enum(['upgrade', 'restart', 'both']).default('upgrade'),
-    devices: z.record(macAddressSchema, userChosenNameSchema).default({}),
+    devices: z.record(macAddressSchema, configEntryNameSchema).default({}),
   })
   .superRefine(({ key, login }, context) => {
     if ((key === undefined) === (login === undefined))

@@ -3,13 +3,13 @@ import { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 
 /** Pass these as the `params` of a zod issue to show its message unchanged. Otherwise the rejected value is appended to the message. */
-export const completeMessageParams = { together: true };
+export const verbatimMessageIssueParams = { together: true };
 
 export const absolutePathSchema = z.string().startsWith('/', 'must be an absolute path');
 
 /** Reports a problem at a key, or at a path. The message is shown as it is, without the value. */
 export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string | readonly string[], message: string): void {
-  addIssue({ code: 'custom', path: [key].flat(), message, params: completeMessageParams });
+  addIssue({ code: 'custom', path: [key].flat(), message, params: verbatimMessageIssueParams });
 }
 
 export const vmidSchema = z.int().min(100).max(999_999_999);
@@ -65,7 +65,7 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
       : {
           code: 'custom',
           message: `contains a ${key} that differs from the ${key} setting: write host: ${found.host}`,
-          params: completeMessageParams,
+          params: verbatimMessageIssueParams,
         },
   );
   return z.NEVER;
@@ -115,7 +115,7 @@ export const commandArgvSchema = z
     // If arguments follow in the list, a first item that starts with a slash is one path, even if it contains a space.
     const isText = severalWordsPattern.test(first) && (items.length === 1 || !/^\/(?!.*\s-)/.test(first));
     const words = isText && items.length === 1 ? splitCommandLine(first.trim()) : items;
-    const reject = (message: string) => addIssue({ code: 'custom', message, params: completeMessageParams });
+    const reject = (message: string) => addIssue({ code: 'custom', message, params: verbatimMessageIssueParams });
     const needsShell = /^~\/|\$/.test(words?.[0] ?? '') || items.some((word) => word === '&&' || word === '||');
     if (words === undefined || needsShell) reject(formatShellCommandHint(items.join(' ')));
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))
@@ -163,7 +163,7 @@ const nameCharacters = String.raw`\p{L}\p{M}\p{N} ()&+.,_'\u2019-`;
 const namePattern = new RegExp(String.raw`^[\p{L}\p{N}]([${nameCharacters}]{0,62}[\p{L}\p{M}\p{N})_-])?$`, 'u');
 
 /** Returns the closest valid name, or an empty string if there is none. */
-export function suggestValidName(text: string): string {
+export function suggestValidEntryName(text: string): string {
   return text
     .normalize('NFC')
     .replaceAll(/\s*[/\\|:@]+\s*/g, '-')
@@ -174,12 +174,12 @@ export function suggestValidName(text: string): string {
 }
 
 function formatInvalidName({ input }: { readonly input?: unknown }): string {
-  const suggestion = suggestValidName(String(input));
+  const suggestion = suggestValidEntryName(String(input));
   return `must be at most 64 letters, digits, spaces or ( ) & + . , _ ' -${suggestion === '' ? '' : `: write ${suggestion}`}`;
 }
 
-export const userChosenNameSchema = z.string().normalize('NFC').regex(namePattern, { error: formatInvalidName });
+export const configEntryNameSchema = z.string().normalize('NFC').regex(namePattern, { error: formatInvalidName });
 
-export const machineNameSchema = userChosenNameSchema.refine((text) => parseVmidReference(text) === undefined, {
+export const machineNameSchema = configEntryNameSchema.refine((text) => parseVmidReference(text) === undefined, {
   error: ({ input }) => `must not be a number, because numbers are VMIDs: write machine-${String(parseVmidReference(String(input)))}`,
 });

@@ -4,14 +4,14 @@ import type { ProgressByStep } from '../../model/run/progress.ts';
 import {
   getBootedKernel,
   getGuestStayReason,
-  wasNodeGivenUp,
+  wasNodeSkippedAfterFailedDrain,
   type JournalEntry,
   type EventPayload,
-  type StepMemo,
+  type StepRecoveryData,
   type RunEvent,
 } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import type { FinalGuestState } from '../../model/guests/final-guest-state.ts';
+import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { getTemporaryChangeId, type TemporaryGuestChange, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { Plan } from '../../model/plan/plan.ts';
@@ -29,10 +29,10 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly waitedForWindow?: true;
   readonly pauses: readonly TimeInterval[];
   readonly plan?: Plan;
-  readonly waves: readonly PlannedWave[];
+  readonly waves: readonly PlannedStepGroup[];
   readonly steps: ReadonlyMap<StepId, StepState>;
   /** For each failed step, the values that it saved when it started. They are needed to undo the machine's changes. */
-  readonly failedWith: ReadonlyMap<StepId, StepMemo>;
+  readonly failedWith: ReadonlyMap<StepId, StepRecoveryData>;
   /** The temporary changes that are still in place, oldest first. */
   readonly loans: readonly TemporaryChange[];
   /** The time at which each temporary change was made, keyed by its id. */
@@ -40,7 +40,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
-  readonly nodesDone: readonly FinishedTurn[];
+  readonly nodesDone: readonly FinishedMachineTurn[];
   /** The check results that the plan was based on, or the initial ones if there is no plan yet. */
   readonly findings: readonly Finding[];
   readonly warnings: readonly Warning[];
@@ -51,7 +51,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   /** The VMIDs of the stopped guests that a user accepted by resuming. */
   readonly acceptedDown: readonly number[];
   readonly baselines: readonly EventPayload<'guests.probed'>[];
-  readonly after?: FinalGuestState;
+  readonly after?: PostRunGuestCheck;
   /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];
   /** Why the admission gate refused the plan, if that ended the run. */
@@ -75,16 +75,16 @@ export interface RecordedPause extends EventPayload<'run.paused'> {
   readonly atMs: number;
 }
 
-export type PlannedWave = EventPayload<'steps.planned'>;
+export type PlannedStepGroup = EventPayload<'steps.planned'>;
 
 export type StepState =
   | ({ readonly status: 'waiting' } & StepStateBase)
-  | ({ readonly status: 'in-flight'; readonly startedAtMs: number; readonly remembered: StepMemo } & StepStateBase)
+  | ({ readonly status: 'in-flight'; readonly startedAtMs: number; readonly remembered: StepRecoveryData } & StepStateBase)
   | ({
       readonly status: 'done';
       readonly startedAtMs: number;
       readonly endedAtMs: number;
-      readonly remembered: StepMemo;
+      readonly remembered: StepRecoveryData;
     } & Omit<EventPayload<'step.done'>, 'step'> &
       StepStateBase);
 
@@ -104,7 +104,7 @@ export interface GuestMove extends EventPayload<'guest.leaving'>, Pick<EventPayl
   readonly endedAtMs?: number;
 }
 
-export interface FinishedTurn extends EventPayload<'node.done'> {
+export interface FinishedMachineTurn extends EventPayload<'node.done'> {
   readonly atMs: number;
 }
 
@@ -128,11 +128,11 @@ export function applyJournalEntry(state: RunState | undefined, entry: JournalEnt
 /** `reduceEvent` modifies these collections in place, for speed. */
 interface MutableCollections {
   readonly steps: Map<StepId, StepState>;
-  readonly failedWith: Map<StepId, StepMemo>;
+  readonly failedWith: Map<StepId, StepRecoveryData>;
   readonly loanedAtMs: Record<string, number>;
   readonly returned: ReturnedGuest[];
   readonly guests: GuestMove[];
-  readonly nodesDone: FinishedTurn[];
+  readonly nodesDone: FinishedMachineTurn[];
 }
 
 /**
@@ -249,7 +249,7 @@ function reduceEvent(
       return {};
     case 'node.done': {
       const { type, ...done } = event;
-      state.nodesDone.push({ ...done, atMs: at, ...(wasNodeGivenUp(event) ? { givenUp: true } : {}) });
+      state.nodesDone.push({ ...done, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
       removeUnfinishedSteps(steps, event.node);
       return {};
     }
@@ -288,7 +288,7 @@ function removeUnfinishedSteps(steps: Map<StepId, StepState>, machine: string): 
 }
 
 /** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */
-export function getStepMemo({ steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>, id: StepId): StepMemo | undefined {
+export function getStepMemo({ steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>, id: StepId): StepRecoveryData | undefined {
   const stepState = steps.get(id);
   if (stepState === undefined) return failedWith.get(id);
   return stepState.status === 'waiting' ? undefined : stepState.remembered;

@@ -30,7 +30,7 @@ const markerPath = 'unfinished';
  * @throws JournalDamagedError
  */
 export async function findUnfinishedRun(store: StateStore): Promise<RunState | undefined> {
-  for (const run of (await listRuns(store)).slice(-recentRunCount).reverse()) {
+  for (const run of (await listRuns(store)).slice(-maxRecentRunsToInspect).reverse()) {
     if (await endsWithFinalEvent(store, run)) continue;
     const { state } = parseJournal(run, (await readJournalText(store, run)) ?? '');
     if (!isRunOver(state)) return state;
@@ -39,7 +39,7 @@ export async function findUnfinishedRun(store: StateStore): Promise<RunState | u
 }
 
 /** Only this many of the newest runs are opened to read their exact start time and to find an unfinished run. */
-export const recentRunCount = 20;
+export const maxRecentRunsToInspect = 20;
 
 /**
  * Returns the run ids, oldest first. An id is precise only to the minute, so recent runs are ordered by the start time in their journal. A
@@ -48,14 +48,14 @@ export const recentRunCount = 20;
 export async function listRuns(store: StateStore): Promise<readonly string[]> {
   const names = (await store.list('runs')).filter((name) => /^\d{8}-\d{4}-[0-9a-f]+$/.test(name));
   const begun: { readonly run: string; readonly atMs: number }[] = [];
-  for (const run of names.slice(-recentRunCount)) {
+  for (const run of names.slice(-maxRecentRunsToInspect)) {
     const text = await store.readPart(getJournalPath(run), 'beginning', partialReadBytes);
     // On a large cluster, the findings can make the first line longer than the part that was read.
     if (text !== undefined && (text.includes('\n') || text.length >= partialReadBytes / 4))
       begun.push({ run, atMs: parseStartTimeMs(text) });
   }
   begun.sort((a, b) => compareNames(a.run.slice(0, 13), b.run.slice(0, 13)) || a.atMs - b.atMs);
-  return [...names.slice(0, -recentRunCount), ...begun.map(({ run }) => run)];
+  return [...names.slice(0, -maxRecentRunsToInspect), ...begun.map(({ run }) => run)];
 }
 
 /** Returns the time of the first journal line. A damaged journal counts as the newest, so that it is not overlooked. */
@@ -110,7 +110,7 @@ export async function readLatestAndUnfinishedRuns(store: StateStore): Promise<re
     const isNewest = index === runs.length - 1;
     if (!isNewest && (await endsWithFinalEvent(store, run))) continue;
     const stored = await readRun(store, run);
-    if (isNewest || (stored.readable ? !isRunOver(stored.state) : index >= runs.length - recentRunCount)) relevant.push(stored);
+    if (isNewest || (stored.readable ? !isRunOver(stored.state) : index >= runs.length - maxRecentRunsToInspect)) relevant.push(stored);
   }
   return relevant;
 }

@@ -15,7 +15,7 @@ import {
 } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { quorumQuery, type QuorumStatus } from '../../clients/proxmox/cluster/quorum.ts';
-import { getNodeBootId, type LockHolder, type ClusterState } from '../../model/cluster/cluster-state.ts';
+import { getNodeBootId, type ClusterLockHolder, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import type { Runtime } from '../runtime.ts';
@@ -32,7 +32,9 @@ export interface ClusterLock {
   release(): Promise<void>;
 }
 
-export type LockAttemptResult = { readonly kind: 'taken'; readonly lock: ClusterLock } | { readonly kind: 'busy'; readonly holder: string };
+export type ClusterLockAttemptResult =
+  | { readonly kind: 'taken'; readonly lock: ClusterLock }
+  | { readonly kind: 'busy'; readonly holder: string };
 
 const refreshIntervalMs = 30_000;
 const pollMs = 2000;
@@ -52,7 +54,7 @@ export async function acquireClusterLock(
   cluster: ClusterState,
   run: string,
   retry: Pick<RetryOptions, 'timeoutMs' | 'stop' | 'next' | 'onLongWait'>,
-): Promise<LockAttemptResult> {
+): Promise<ClusterLockAttemptResult> {
   const { shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
   const what = 'cannot acquire the cluster lock';
@@ -122,7 +124,7 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
 }
 
 /** Waits briefly for the lock holder's name, which the holder writes only after creating the lock directory. */
-async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<LockHolder | 'free'> {
+async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<ClusterLockHolder | 'free'> {
   const until = clock.elapsed() + holderNameTimeoutMs;
   for (;;) {
     const holder = await runQuery(localShell, lockHolderQuery);
@@ -165,6 +167,6 @@ function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   };
 }
 
-export function formatLockHolder(holder: LockHolder): string {
+export function formatLockHolder(holder: ClusterLockHolder): string {
   return `run ${holder.run} on ${holder.node}, since ${new Date(holder.sinceMs).toISOString().replace('T', ' ').slice(0, 16)} UTC`;
 }

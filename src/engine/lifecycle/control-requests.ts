@@ -95,7 +95,7 @@ export async function saveRequestingUser(store: StateStore, by: string | undefin
  * Returns the user who asked for the service to start. The stored name is then deleted, because someone else may start the service next
  * time.
  */
-export async function consumeRequestingUser(store: StateStore): Promise<string | undefined> {
+export async function readAndClearRequestingUser(store: StateStore): Promise<string | undefined> {
   const by = parseUserName(await store.read(callerPath));
   await store.remove(callerPath);
   return by;

@@ -23,12 +23,12 @@ const lastStartSchema = z.object({
   ),
 });
 
-export type LastStartAttempt = Readonly<z.infer<typeof lastStartSchema>>;
+export type LastRunStartAttempt = Readonly<z.infer<typeof lastStartSchema>>;
 
 /** A full disk is ignored, because the reason is also in the log and the notification. */
 export async function saveLastStartAttempt(
   store: StateStore,
-  state: LastStartAttempt['state'],
+  state: LastRunStartAttempt['state'],
   trigger: RunTrigger,
   atMs: number,
   findings: readonly Finding[],
@@ -39,7 +39,7 @@ export async function saveLastStartAttempt(
 }
 
 /** Returns `undefined` if the file is missing or damaged, which is safe because no decision depends on it. */
-export async function readLastStartAttempt(store: StateStore): Promise<LastStartAttempt | undefined> {
+export async function readLastStartAttempt(store: StateStore): Promise<LastRunStartAttempt | undefined> {
   const text = await store.read(path);
   if (text === undefined) return undefined;
   try {

@@ -2,7 +2,7 @@
 import type { EventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { listFinalGuestProblems } from '../../model/guests/final-guest-state.ts';
+import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
 import {
   isChangeForNonNodeMachine,
   getTemporaryChangeId,
@@ -20,7 +20,7 @@ import { catchAsSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
 import type { Runtime, MachineStage } from '../runtime.ts';
-import { shouldReplanWithNewPackages, type FinishedTurn } from '../journal/run-state.ts';
+import { shouldReplanWithNewPackages, type FinishedMachineTurn } from '../journal/run-state.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -80,8 +80,8 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
   const planned = forceRefresh ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
   const steps =
     planned ??
-    (await queryLaterStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
-      .flatMap(dropIfSkipped)
+    (await queryMachineStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
+      .flatMap(getStageResultsOrEmpty)
       .map(({ step }) => step);
   const pendingSteps = steps.filter(({ node }) => !isMachineTurnOver(node, context));
   if (pendingSteps.length === 0) return;
@@ -106,7 +106,7 @@ export async function buildFullPlan(
   const plan = runtime.stages.nodes.plan(cluster, runtime.config, only);
   // A run that only reboots installs nothing on other machines.
   const planned =
-    only.length > 0 || runtime.config.upgrade === 'none' ? [] : await queryLaterStages(runtime, (stage) => stage.plan(runtime, cluster));
+    only.length > 0 || runtime.config.upgrade === 'none' ? [] : await queryMachineStages(runtime, (stage) => stage.plan(runtime, cluster));
   const others = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
   const machines = others.flatMap((other) => other.machines).filter(({ node }) => !over.has(node));
   const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
@@ -130,11 +130,13 @@ function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): re
 }
 
 export async function readMachinePatchStatuses(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]> {
-  return (await queryLaterStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(dropIfSkipped);
+  return (await queryMachineStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(
+    getStageResultsOrEmpty,
+  );
 }
 
 /** Queries all later stages concurrently. A stage that fails is returned as skipped, with the reason. */
-export function queryLaterStages<T extends object>(
+export function queryMachineStages<T extends object>(
   runtime: Runtime,
   query: (stage: MachineStage) => Promise<T>,
 ): Promise<readonly (T | SkippedMachine)[]> {
@@ -146,11 +148,11 @@ export function queryLaterStages<T extends object>(
   );
 }
 
-export function dropIfSkipped<T>(result: readonly T[] | SkippedMachine): readonly T[] {
+export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine): readonly T[] {
   return 'subject' in result ? [] : result;
 }
 
-function wasWorkedOn({ packages, rebooted, stage, failed }: FinishedTurn): boolean {
+function wasWorkedOn({ packages, rebooted, stage, failed }: FinishedMachineTurn): boolean {
   return packages > 0 || rebooted || (stage !== undefined && failed !== true);
 }
 
@@ -163,7 +165,7 @@ export async function buildRunFinishedEvent(context: RunContext): Promise<EventP
       ...loans.map(formatUnrevertedChange),
       ...(plan?.left ?? []).filter((entry) => !isUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
-      ...(after === undefined ? [] : listFinalGuestProblems(after, loans)),
+      ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
     ],
     ...omitUndefined({ after }),
     ...(unhealthy.length === 0 ? {} : { unhealthy }),

@@ -16,7 +16,7 @@ import { readClusterHoldIfTimer } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
 import { clearLastStartAttempt, saveLastStartAttempt } from './last-start.ts';
-import { formatLockHolder, acquireClusterLock, type ClusterLock, type LockAttemptResult } from './cluster-lock.ts';
+import { formatLockHolder, acquireClusterLock, type ClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
 import { deleteUsedApproval } from '../planning/plan-run.ts';
 import {
   removeStaleResumeMarker,
@@ -145,7 +145,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
   await deleteUsedApproval(runtime, unfinished, options.trigger);
   // Resuming a paused run clears the pause request. An interrupted run keeps its request, because it has not acted on it yet.
   if (unfinished.phase === 'paused' && !toCancel) await clearControlRequest(store);
-  let ready: { readonly first: ClusterState; readonly taken: LockAttemptResult };
+  let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
   try {
     ready = await waitForClusterAndLock(runtime, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
   } catch (error) {
@@ -221,7 +221,7 @@ async function acquireLockForNewRun(
   stop: AbortSignal,
   initialState: ClusterState,
   run: string,
-): Promise<LockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
+): Promise<ClusterLockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
     const next = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
     return await acquireClusterLock(runtime, initialState, run, { timeoutMs: 60_000, stop, next, onLongWait: () => Promise.resolve() });
@@ -241,7 +241,7 @@ async function waitForClusterAndLock(
   stop: AbortSignal,
   journal: Journal,
   retryCommand: 'proxroll resume' | 'proxroll cancel',
-): Promise<{ readonly first: ClusterState; readonly taken: LockAttemptResult }> {
+): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
   const { deadlines } = runtime.config;
   const { node, run } = journal.state;
   const wait = {

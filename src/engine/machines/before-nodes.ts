@@ -5,7 +5,7 @@
  */
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { getShortStepKind } from '../../model/plan/step.ts';
-import { needsTargetNode, methodRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
 /**
@@ -15,9 +15,9 @@ import type { PlannedMachine } from '../runtime.ts';
  * - `whole`: the guest is upgraded, restarted and verified now.
  * - `postponed`: the guest is not changed before the nodes.
  */
-export type EarlyTurnKind = 'split' | 'whole' | 'postponed';
+export type GuestPatchModeBeforeNodes = 'split' | 'whole' | 'postponed';
 
-export interface FinishedTurns {
+export interface VerifiedAndFailedGuests {
   /** Guests that passed their verification after a restart. */
   readonly verified: readonly MachinePlan[];
   readonly failed: readonly MachinePlan[];
@@ -28,11 +28,11 @@ export interface FinishedTurns {
  *
  * @param early - All guests of the stage that are patched before the nodes, including this one.
  */
-export function chooseEarlyTurn(
+export function chooseGuestPatchModeBeforeNodes(
   machinePlan: MachinePlan,
   early: readonly MachinePlan[],
-  { verified, failed }: FinishedTurns,
-): EarlyTurnKind {
+  { verified, failed }: VerifiedAndFailedGuests,
+): GuestPatchModeBeforeNodes {
   // A plan saved by 0.3.0 or older is never split: it has no precheck step, and may include guests that can be rolled back.
   if (machinePlan.precheck === undefined) return 'whole';
   const untried = new Set(listUpdates(machinePlan));
@@ -64,7 +64,7 @@ export function scheduleGuestsAroundNodes(machines: readonly PlannedMachine[], {
     const early = selectGuestsPatchedBeforeNodes(scheduled.filter((machinePlan) => machinePlan.stage === stage));
     const verified: MachinePlan[] = [];
     for (const machinePlan of early) {
-      const isWhole = chooseEarlyTurn(machinePlan, early, { verified, failed: [] }) === 'whole';
+      const isWhole = chooseGuestPatchModeBeforeNodes(machinePlan, early, { verified, failed: [] }) === 'whole';
       if (isWhole) verified.push(machinePlan);
       notes.set(machinePlan, isWhole ? notesByTurn.whole : hasStep(machinePlan, 'restart') ? notesByTurn.split : notesByTurn.splitUnderHa);
     }
@@ -87,7 +87,7 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
     precheck === undefined ||
     guest === undefined ||
     method === undefined ||
-    !methodRestartsGuest(method, guest.kind)
+    !evacuationRestartsGuest(method, guest.kind)
   )
     return machinePlan;
   const obstacle = findSplitObstacle(planned, method);
@@ -100,7 +100,7 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
 function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): string | undefined {
   if (planned.alone === true) return 'others need it';
   if (planned.mayRollBack === true) return 'a rollback has to follow its snapshot promptly';
-  if (needsTargetNode(method) && hasStep(planned, 'snapshot')) return 'a snapshot may keep it from moving';
+  if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot')) return 'a snapshot may keep it from moving';
   if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is offline for its clients until it has restarted';
   return undefined;
 }

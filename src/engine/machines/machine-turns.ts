@@ -5,18 +5,18 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { getShortStepKind, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
-import { chooseEarlyTurn, selectGuestsPatchedBeforeNodes, type EarlyTurnKind } from './before-nodes.ts';
+import { chooseGuestPatchModeBeforeNodes, selectGuestsPatchedBeforeNodes, type GuestPatchModeBeforeNodes } from './before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
 import { pauseBetweenTurnsIfRequested } from '../lifecycle/control-requests.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, catchAsSkipReason } from '../steps/failures.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
-import { getMachineTurnSteps, isSplitTurn, insertPrecheckStep } from './turn-steps.ts';
-import type { MachineStage, UndoPlan } from '../runtime.ts';
+import { getMachineTurnSteps, isTurnSplitAroundNodeReboots, insertPrecheckStep } from './turn-steps.ts';
+import type { MachineStage, MachineUndoPlan } from '../runtime.ts';
 import { assertEnoughTimeForTurn } from '../safety/time-left.ts';
 import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
-import type { PlannedWave } from '../journal/run-state.ts';
+import type { PlannedStepGroup } from '../journal/run-state.ts';
 
 /** Each stage runs before and after the nodes are patched. The first phase upgrades guests that their node's reboot will restart anyway. */
 type StagePhase = 'before-nodes' | 'after-nodes';
@@ -81,7 +81,7 @@ function pickNextMachine(
   context: RunContext,
 ): MachinePlan | undefined {
   const over = new Set(machinePlans.filter((machinePlan) => isDoneInPhase(machinePlan, phase, context)));
-  const concurrency = getAllowedConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
+  const concurrency = getMachinePatchConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
   const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
   // A machine that may be half patched comes first, and is finished no matter how many other machines have failed.
@@ -102,13 +102,13 @@ function getTurnKind(
   machinePlans: readonly MachinePlan[],
   phase: StagePhase,
   context: RunContext,
-): EarlyTurnKind {
+): GuestPatchModeBeforeNodes {
   if (phase === 'after-nodes') return 'whole';
   const state = context.state();
-  if (hasTurnBegun(machinePlan.node, context)) return isSplitTurn(machinePlan.node, state) ? 'split' : 'whole';
+  if (hasTurnBegun(machinePlan.node, context)) return isTurnSplitAroundNodeReboots(machinePlan.node, state) ? 'split' : 'whole';
   const verified = new Set(state.nodesDone.flatMap(({ node, rebooted }) => (rebooted ? [node] : [])));
   const broken = new Set(listFailedMachines(machinePlans, context));
-  return chooseEarlyTurn(machinePlan, machinePlans, {
+  return chooseGuestPatchModeBeforeNodes(machinePlan, machinePlans, {
     verified: machinePlans.filter(({ node }) => verified.has(node)),
     failed: machinePlans.filter(({ node }) => broken.has(node)),
   });
@@ -118,7 +118,7 @@ function getTurnKind(
  * Returns how many machines may be patched at once: first one, then two, then four, up to `max`. Each failure permanently lowers the
  * number. An update that breaks everywhere therefore hits only two machines, while a single broken machine stops no others.
  */
-export function getAllowedConcurrency({ over, failed }: { readonly over: number; readonly failed: number }, max: number): number {
+export function getMachinePatchConcurrency({ over, failed }: { readonly over: number; readonly failed: number }, max: number): number {
   if (failed >= (over < 3 ? 2 : 4)) return 0;
   const rampedUp = 2 ** Math.floor(Math.log2(over + 1));
   return Math.max(1, Math.min(rampedUp, max) - failed);
@@ -127,7 +127,7 @@ export function getAllowedConcurrency({ over, failed }: { readonly over: number;
 function isDoneInPhase({ node }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
   if (isMachineTurnOver(node, context)) return true;
   const state = context.state();
-  if (phase === 'after-nodes' || !isSplitTurn(node, state)) return false;
+  if (phase === 'after-nodes' || !isTurnSplitAroundNodeReboots(node, state)) return false;
   return getMachineTurnSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
@@ -149,12 +149,12 @@ function hasTurnBegun(machine: string, context: RunContext): boolean {
 async function runTurn(
   machinePlan: MachinePlan,
   stage: MachineStage,
-  kind: EarlyTurnKind,
+  kind: GuestPatchModeBeforeNodes,
   restarts: Semaphore,
   context: RunContext,
 ): Promise<void> {
   const { node, set } = machinePlan;
-  if (hasUndoStarted(node, context)) return executeUndoSteps(node, context);
+  if (hasMachineUndoStarted(node, context)) return executeUndoSteps(node, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
     // About 95 % of turns take no more than twice their usual time.
@@ -163,7 +163,7 @@ async function runTurn(
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachineTurnSteps(node, context.state()).upgrade, restarts, context);
-  if (isMachineTurnOver(node, context) || (kind === 'split' && isSplitTurn(node, context.state()))) return;
+  if (isMachineTurnOver(node, context) || (kind === 'split' && isTurnSplitAroundNodeReboots(node, context.state()))) return;
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachineTurnSteps(node, context.state());
   await runSteps(rest, restarts, context);
@@ -215,7 +215,7 @@ export async function handleMachineFailure(step: MachineStep, { code, draft }: P
   // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
   const reason = toPauseReason(draft, 'proxroll run');
   const failure = { code, reason };
-  const undo = await catchAsSkipReason<UndoPlan | undefined>(step.node, context.runtime, () =>
+  const undo = await catchAsSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
   if (undo === undefined || 'why' in undo) {
@@ -228,7 +228,7 @@ export async function handleMachineFailure(step: MachineStep, { code, draft }: P
 }
 
 /** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
-export function hasUndoStarted(machine: string, context: RunContext): boolean {
+export function hasMachineUndoStarted(machine: string, context: RunContext): boolean {
   return findUndoWave(machine, context) !== undefined;
 }
 
@@ -251,7 +251,7 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
   if (last !== undefined) await endFailedTurn(last, [notes?.why ?? '', notes?.undone ?? ''], context);
 }
 
-function findUndoWave(machine: string, context: RunContext): PlannedWave | undefined {
+function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {
   return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
 }
 

@@ -37,7 +37,7 @@ export function isTurnReplanned(machine: string, state: Pick<RunState, 'waves'>)
  * Returns true if the guest's steps after its upgrade are deferred until the nodes are patched. Returns false if they were replanned to run
  * immediately, which happens when the precheck finds the guest broken.
  */
-export function isSplitTurn(machine: string, state: Pick<RunState, 'waves'>): boolean {
+export function isTurnSplitAroundNodeReboots(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return (
     getMachineTurnSteps(machine, state).upgrade.some(({ kind }) => getShortStepKind(kind) === 'precheck') &&
     !isTurnReplanned(machine, state)

@@ -5,13 +5,13 @@ const path = 'told-ahead';
 const hourMs = 3_600_000;
 
 /** The plan is announced this long before the timer starts the run. */
-export const advanceNoticeMs = 24 * hourMs;
+export const runAnnouncementLeadTimeMs = 24 * hourMs;
 
-export async function markAdvanceNoticeSent(store: StateStore, startsMs: number): Promise<void> {
+export async function markUpcomingRunAnnounced(store: StateStore, startsMs: number): Promise<void> {
   await store.write(path, `${startsMs}\n`);
 }
 
-export async function wasAdvanceNoticeSent(store: StateStore, startsMs: number): Promise<boolean> {
+export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: number): Promise<boolean> {
   const text = await store.read(path);
   return text !== undefined && isSameScheduledStart(Number(text), startsMs);
 }

@@ -1,6 +1,6 @@
 /** Stores which plan an administrator has approved for the timer. */
 import { z } from 'zod';
-import type { StoredApproval } from '../../gates/admission.ts';
+import type { StoredPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { StateStore } from '../../ports/store.ts';
@@ -37,7 +37,7 @@ export async function readApproval(store: StateStore): Promise<PlanApproval | un
 }
 
 /** Returns the approval together with its plan, as the admission gate needs it. */
-export async function readApprovedPlan(store: StateStore): Promise<StoredApproval | undefined> {
+export async function readApprovedPlan(store: StateStore): Promise<StoredPlanApproval | undefined> {
   const approval = await readApprovalFile(store);
   return approval === undefined
     ? undefined

@@ -1,6 +1,12 @@
 /** Makes the plan that a run will execute, and journals it only if the admission gate admits it. The caller holds the cluster lock. */
 import assert from 'node:assert/strict';
-import { admitRun, getOriginalTrigger, requiresApproval, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
+import {
+  admitRun,
+  getOriginalTrigger,
+  triggerRequiresPlanApproval,
+  type RunTrigger,
+  type AdmissionVerdict,
+} from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -62,7 +68,7 @@ export async function deleteUsedApproval(runtime: Runtime, state: RunState, trig
 }
 
 function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
-  return state.approved !== undefined || requiresApproval(getOriginalTrigger(trigger, state), config);
+  return state.approved !== undefined || triggerRequiresPlanApproval(getOriginalTrigger(trigger, state), config);
 }
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {

@@ -1,12 +1,12 @@
 /** Refreshes package lists before a plan is shown. This changes no running software, so it needs neither a run nor its locks. */
 import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
 import { mutatingCommand, commandTimeoutsMs } from '../../clients/core/command.ts';
-import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { tryQuery, type Query } from '../../clients/core/query.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Argv } from '../../ports/shell.ts';
-import { dropIfSkipped, queryLaterStages } from '../lifecycle/run-stages.ts';
+import { getStageResultsOrEmpty, queryMachineStages } from '../lifecycle/run-stages.ts';
 import type { Runtime, PackageListRefresh } from '../runtime.ts';
 
 /**
@@ -23,9 +23,9 @@ export async function refreshPackageLists(
 ): Promise<readonly Finding[]> {
   const noWaiting = AbortSignal.abort();
   const others =
-    only.length > 0 ? [] : await queryLaterStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
+    only.length > 0 ? [] : await queryMachineStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
   const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
-  const machines = others.flatMap(dropIfSkipped);
+  const machines = others.flatMap(getStageResultsOrEmpty);
   if (nodes.length + machines.length > 0) onBegin(nodes.length + machines.length);
   // A failed refresh is a blocker on a node, where it would pause the run, but only a warning on other machines, which would be skipped.
   const refreshing = [
@@ -62,6 +62,6 @@ function refreshQuery(argv: Argv): Query<{ readonly seen: string; readonly passe
     parse: (answer) =>
       answer.exitCode === 0
         ? undefined
-        : { seen: findFailureCause(`${answer.stdout}\n${answer.stderr}`), passes: classifyAptFailure(answer).kind === 'locked' },
+        : { seen: findFailureCauseInLog(`${answer.stdout}\n${answer.stderr}`), passes: classifyAptFailure(answer).kind === 'locked' },
   };
 }

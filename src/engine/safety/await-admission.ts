@@ -2,7 +2,13 @@
  * Checks whether a new run may start, and waits while `admitRun` reports blockers that may clear. No run exists yet, so a refusal leaves no
  * journal. Passing does not allow changes yet: the check is repeated after planning, under the cluster lock.
  */
-import { admitRun, requiresApproval, type AdmissionRequest, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
+import {
+  admitRun,
+  triggerRequiresPlanApproval,
+  type AdmissionRequest,
+  type RunTrigger,
+  type AdmissionVerdict,
+} from '../../gates/admission.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -31,7 +37,7 @@ interface Observation {
   readonly plan?: Plan;
 }
 
-export type StartDecision =
+export type RunStartDecision =
   /** `approved` is the digest of the approved or requested plan that the run must follow, if there is one. */
   | ({ readonly kind: 'begin'; readonly approved: string | undefined } & Observation)
   | ({ readonly kind: 'blocked' } & Observation)
@@ -42,7 +48,7 @@ const pollMs = 10_000;
 /** Each check uses about one CPU second on every node, so the interval grows to this limit during a long wait. */
 const maxPollMs = 60_000;
 
-export async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<StartDecision> {
+export async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
   const { store, clock } = runtime.ports;
   const { trigger } = options;
   const startedAtMs = clock.now();
@@ -64,7 +70,7 @@ export async function waitForAdmission(runtime: Runtime, options: RunOptions): P
   let observation = await observe(runtime, options);
   for (;;) {
     let verdict = decide({ findings: observation.findings });
-    if (verdict.kind === 'undecided' && requiresApproval(trigger, runtime.config)) {
+    if (verdict.kind === 'undecided' && triggerRequiresPlanApproval(trigger, runtime.config)) {
       observation = await observeWithPlan(runtime, options, observation);
       verdict = decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store) });
     }
@@ -133,7 +139,7 @@ async function isCancelled(store: StateStore, stop: AbortSignal): Promise<boolea
   return stop.aborted || (await readControlRequest(store)) !== 'nothing';
 }
 
-async function giveUp(store: StateStore, decision: StartDecision): Promise<StartDecision> {
+async function giveUp(store: StateStore, decision: RunStartDecision): Promise<RunStartDecision> {
   await clearControlRequest(store);
   await clearLastStartAttempt(store);
   return decision;

@@ -1,14 +1,14 @@
 /** Checks that nothing depends on a machine before a step takes it down. The step executor calls this, so that no stage can skip it. */
-import { assessDisruption, type Dependency } from '../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../gates/disruption.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import type { StepMemo } from '../../model/run/event.ts';
+import type { StepRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { getShortStepKind, type Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
 import type { StepHandler } from '../steps/step-handler.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
-import { queryBeforeChanges } from '../steps/transient-errors.ts';
+import { queryOrThrowStepNotStarted } from '../steps/transient-errors.ts';
 import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 
 const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'roll-back']);
@@ -32,7 +32,7 @@ export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
 export async function waitForDisruptionGate(
   step: Step,
   handler: StepHandler<Step>,
-  remembered: StepMemo,
+  remembered: StepRecoveryData,
   context: RunContext,
 ): Promise<void> {
   if (handler.dependencies === undefined) throw new Error(`${step.id} takes a machine down, but does not report what depends on it`);
@@ -40,11 +40,13 @@ export async function waitForDisruptionGate(
   const beganMs = clock.elapsed();
   let warning: WarningEvent | undefined;
   for (;;) {
-    const dependencies: readonly QueryResult<Dependency>[] = await queryBeforeChanges(handler.dependencies(step, remembered, context));
-    const verdict = assessDisruption(dependencies);
+    const dependencies: readonly QueryResult<MachineDependency>[] = await queryOrThrowStepNotStarted(
+      handler.dependencies(step, remembered, context),
+    );
+    const verdict = assessMachineDowntime(dependencies);
     if (verdict.kind === 'proceed') return withdrawWarning(warning, 'it is now safe to take it down', context);
     const waitedMs = clock.elapsed() - beganMs;
-    if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createDisruptionPause(step, verdict);
+    if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createUnsafeRebootPause(step, verdict);
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (warning === undefined && waitedMs >= warnAfterMs) {
       const what = `the run waits up to ${formatDuration(timeoutMs)} before taking it down: ${verdict.why}`;
@@ -55,7 +57,7 @@ export async function waitForDisruptionGate(
   }
 }
 
-export function createDisruptionPause(
+export function createUnsafeRebootPause(
   { node }: Pick<Step, 'node'>,
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {

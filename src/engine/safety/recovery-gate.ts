@@ -3,7 +3,7 @@ import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
 import { formatShortList, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { formatHealthProblem, type GuestBaseline, type HealthProblem } from '../../model/run/health.ts';
+import { formatHealthProblem, type GuestHealthBaseline, type HealthProblem } from '../../model/run/health.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
@@ -15,7 +15,7 @@ import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.
 import { minutesToMs } from '../steps/step-limits.ts';
 import { getPollIntervalMs, retryTransientErrors } from '../steps/waiting.ts';
 
-export interface RecoveryTarget {
+export interface RecoveryProbeTarget {
   readonly subject: string;
   readonly expected: readonly string[];
   probe(): Promise<readonly ProbeResult[]>;
@@ -39,7 +39,7 @@ export async function recordGuestBaselines(turn: string, guests: readonly GuestF
   const { config, ports } = context.runtime;
   const recorded = new Set(getBaselines(turn, context).map(({ vmid }) => vmid));
   const candidates = guests.filter((guest) => !recorded.has(guest.vmid) && listGuestProbes(guest, config).length > 0);
-  const baselines = await mapLimited(candidates, async (guest): Promise<GuestBaseline> => {
+  const baselines = await mapLimited(candidates, async (guest): Promise<GuestHealthBaseline> => {
     const named = { vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) };
     const wait = {
       clock: ports.clock,
@@ -61,7 +61,7 @@ export async function recordGuestBaselines(turn: string, guests: readonly GuestF
   if (baselines.length > 0) await context.record({ type: 'guests.probed', turn, guests: baselines });
 }
 
-function getBaselines(turn: string, context: RunContext): readonly GuestBaseline[] {
+function getBaselines(turn: string, context: RunContext): readonly GuestHealthBaseline[] {
   return context.state().baselines.flatMap((recorded) => (recorded.turn === turn ? recorded.guests : []));
 }
 
@@ -71,7 +71,7 @@ function getBaselines(turn: string, context: RunContext): readonly GuestBaseline
  * @throws PauseError if they do not, or if a user asks for a pause.
  * @throws CancelRequestedError if a user cancels the run.
  */
-export async function waitForRecoveryGate(turn: string, context: RunContext): Promise<void> {
+export async function waitForRestartedGuestsOrPause(turn: string, context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
   const baselines = getBaselines(turn, context).filter(({ vmid }) => !context.state().acceptedDown.includes(vmid));
@@ -99,7 +99,7 @@ export async function waitForRecoveryGate(turn: string, context: RunContext): Pr
 }
 
 /** Omits guests in which no probe succeeded before, and guests whose own turn has already reported a failure. */
-export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], context: RunContext): readonly RecoveryTarget[] {
+export function toGuestRecoveryTargets(baselines: readonly GuestHealthBaseline[], context: RunContext): readonly RecoveryProbeTarget[] {
   const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
   return baselines
     .filter(({ title, probes }) => probes.length > 0 && !failed.has(title))
@@ -117,7 +117,7 @@ export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], cont
  * @returns The problems that remain.
  */
 export async function waitForRecovery(
-  targets: readonly RecoveryTarget[],
+  targets: readonly RecoveryProbeTarget[],
   timeoutMs: number,
   context: RunContext,
   onWait?: (problems: readonly HealthProblem[]) => Promise<void>,
@@ -136,7 +136,7 @@ export async function waitForRecovery(
   }
 }
 
-async function observe(target: RecoveryTarget): Promise<QueryResult<readonly ProbeResult[]>> {
+async function observe(target: RecoveryProbeTarget): Promise<QueryResult<readonly ProbeResult[]>> {
   try {
     return knownValue(await target.probe());
   } catch (error) {

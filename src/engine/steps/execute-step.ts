@@ -2,28 +2,28 @@
  * Executes one step: it journals the start, runs the handler, waits until the goal is reached, and journals the end. A step that an earlier
  * process left in flight is probed first, and is run again only if it clearly did not take effect.
  */
-import type { StepMemo } from '../../model/run/event.ts';
+import type { StepRecoveryData } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { StepTraits } from '../../model/plan/step-traits.ts';
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
 import type { RunContext } from '../run-context.ts';
-import type { PendingStatus, StepHandler, StepProbeResult } from './step-handler.ts';
+import type { PendingStepStatus, StepHandler, StepProbeResult } from './step-handler.ts';
 import { createRequestedPause, ProcessStoppedError, CancelRequestedError } from '../lifecycle/control-requests.ts';
 import { isDisruptiveStep, waitForDisruptionGate } from '../safety/disruption-gate.ts';
 import { isTransientError, StepNotStartedError } from './transient-errors.ts';
 import {
-  reachableAgainMessage,
+  hostReachableAgainMessage,
   createUnresponsiveHostWarning,
   getUnresponsiveHostName,
   createUnresponsiveHostPause,
   withdrawWarning,
   type WarningEvent,
 } from './unresponsive-hosts.ts';
-import { watchForSlowness } from './slow-start.ts';
+import { watchForSlowStepStart } from './slow-start.ts';
 import { getStepLimits, getStepHandler, type StepLimits } from './step-limits.ts';
-import { getPollIntervalMs, sleepUntilCompletion } from './waiting.ts';
+import { getPollIntervalMs, sleepUntilRemoteWorkEnds } from './waiting.ts';
 
 interface StepExecution {
   readonly step: Step;
@@ -64,7 +64,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
       ...omitUndefined({ detail, kernel, managed }),
     });
 
-  let memo: StepMemo;
+  let memo: StepRecoveryData;
   if (state?.status === 'in-flight') {
     memo = state.remembered;
     const result = await pollUntilAnswered(execution, memo, untilMs);
@@ -108,7 +108,11 @@ async function honorControlRequest({ step, traits, context }: StepExecution): Pr
   if (request === 'stop' && traits.restoresNode !== true) throw new CancelRequestedError(`asked to stop before ${step.id}`);
 }
 
-async function tryRun({ step, handler, context }: StepExecution, memo: StepMemo, prepare: () => Promise<void>): Promise<Error | undefined> {
+async function tryRun(
+  { step, handler, context }: StepExecution,
+  memo: StepRecoveryData,
+  prepare: () => Promise<void>,
+): Promise<Error | undefined> {
   try {
     await prepare();
     await handler.run(step, memo, context);
@@ -122,7 +126,7 @@ async function tryRun({ step, handler, context }: StepExecution, memo: StepMemo,
 /** Probes until the step's goal is reached. It also probes after a failed attempt, which may have succeeded behind a broken connection. */
 async function pollUntilSettled(
   execution: StepExecution,
-  memo: StepMemo,
+  memo: StepRecoveryData,
   untilMs: number,
   failure: string | undefined,
   beganMs: number,
@@ -136,11 +140,11 @@ async function pollUntilSettled(
   let warning: WarningEvent | undefined;
   for (;;) {
     const result = await tryProbe(execution, memo);
-    let last: PendingStatus;
+    let last: PendingStepStatus;
     let afterMs: number | undefined;
     if (result.answered) {
       const { answer } = result;
-      warning = await withdrawWarning(warning, reachableAgainMessage, context);
+      warning = await withdrawWarning(warning, hostReachableAgainMessage, context);
       lastResponseMs = answeredMs = clock.elapsed();
       if (answer.yes) return answer;
       if (failure !== undefined) return { yes: false, seen: failure };
@@ -161,13 +165,13 @@ async function pollUntilSettled(
 }
 
 /** Probes a step that was left in flight until the result is a clear yes or no. */
-async function pollUntilAnswered(execution: StepExecution, memo: StepMemo, untilMs: number): Promise<StepProbeResult> {
+async function pollUntilAnswered(execution: StepExecution, memo: StepRecoveryData, untilMs: number): Promise<StepProbeResult> {
   const beganMs = execution.context.runtime.ports.clock.elapsed();
   let warning: WarningEvent | undefined;
   for (;;) {
     const result = await tryProbe(execution, memo);
     if (result.answered) {
-      await withdrawWarning(warning, reachableAgainMessage, execution.context);
+      await withdrawWarning(warning, hostReachableAgainMessage, execution.context);
       return result.answer;
     }
     assertWithinSilenceLimit(execution, beganMs, result.error);
@@ -181,9 +185,9 @@ async function readMemoWithRetries(
   execution: StepExecution,
   untilMs: () => number,
   recheckOutsideDeadline: () => Promise<void>,
-): Promise<StepMemo> {
+): Promise<StepRecoveryData> {
   const { step, handler, context } = execution;
-  const slowness = watchForSlowness(step, context);
+  const slowness = watchForSlowStepStart(step, context);
   try {
     for (let wasUnreachable = false; ;) {
       try {
@@ -208,7 +212,7 @@ async function readMemoWithRetries(
 
 type ProbeAttempt = { readonly answered: true; readonly answer: StepProbeResult } | { readonly answered: false; readonly error: Error };
 
-async function tryProbe({ step, handler, context }: StepExecution, memo: StepMemo): Promise<ProbeAttempt> {
+async function tryProbe({ step, handler, context }: StepExecution, memo: StepRecoveryData): Promise<ProbeAttempt> {
   try {
     return { answered: true, answer: await handler.probe(step, memo, context) };
   } catch (error) {
@@ -279,7 +283,7 @@ function assertReachableAtDeadline(
 async function sleepOrTimeOut(
   { step, handler, limits, context }: StepExecution,
   untilMs: number,
-  { seen, next, timeoutCode }: PendingStatus,
+  { seen, next, timeoutCode }: PendingStepStatus,
   afterMs?: number,
 ): Promise<void> {
   if (context.stop.aborted) throw new ProcessStoppedError(step);
@@ -288,7 +292,7 @@ async function sleepOrTimeOut(
     const { code, reason } = handler.onTimeout(step, seen, next);
     throw new PauseError(timeoutCode ?? code, reason);
   }
-  await sleepUntilCompletion(
+  await sleepUntilRemoteWorkEnds(
     Math.min(afterMs ?? getPollIntervalMs(limits.deadlineMs - leftMs, getPollMs(handler)), leftMs),
     context,
     step.node,

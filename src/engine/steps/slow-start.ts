@@ -2,12 +2,12 @@
 import { formatDuration } from '../../model/text/format.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
-import { reachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
+import { hostReachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
 
 /** The warning comes from a timer, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;
 
-export interface SlownessWatch {
+export interface SlowStepStartWatch {
   noteFailure(error: Error): void;
   /** Stops the watch and withdraws its warning. */
   answered(): Promise<void>;
@@ -15,7 +15,7 @@ export interface SlownessWatch {
   stop(): Promise<void>;
 }
 
-export function watchForSlowness({ node }: Step, context: RunContext): SlownessWatch {
+export function watchForSlowStepStart({ node }: Step, context: RunContext): SlowStepStartWatch {
   const timer = new AbortController();
   let reason = 'it may be overloaded';
   let warning: WarningEvent | undefined;
@@ -35,7 +35,7 @@ export function watchForSlowness({ node }: Step, context: RunContext): SlownessW
     noteFailure: ({ message }) => (reason = message),
     answered: async () => {
       await stop();
-      warning = await withdrawWarning(warning, reachableAgainMessage, context);
+      warning = await withdrawWarning(warning, hostReachableAgainMessage, context);
     },
     stop,
   };

@@ -1,11 +1,11 @@
 /** Defines the contract between the step executor and the stages, which implement one handler for each kind of step. */
-import type { Dependency } from '../../gates/disruption.ts';
+import type { MachineDependency } from '../../gates/disruption.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepTraits } from '../../model/plan/step-traits.ts';
 import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { HaManagedGuest, StepMemo } from '../../model/run/event.ts';
-import type { PauseCode, PauseDraft } from '../../model/run/pause.ts';
+import type { HaManagedGuest, StepRecoveryData } from '../../model/run/event.ts';
+import type { PauseCode, PauseReasonTemplate } from '../../model/run/pause.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
 
@@ -13,14 +13,14 @@ import { buildMachineStepId } from './step-ids.ts';
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
  * limits.
  */
-export interface StepHandler<S, R extends StepMemo = StepMemo> {
+export interface StepHandler<S, R extends StepRecoveryData = StepRecoveryData> {
   /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
   remember?(step: S, context: RunContext): Promise<R>;
   /**
    * Reports what currently depends on the machine, or nothing if the machine has already restarted. Before each attempt, the executor uses
    * the result to decide whether the machine may be taken down. Steps that reboot, restart, shut down or roll back must implement it.
    */
-  dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<Dependency>[]>;
+  dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]>;
   /**
    * Performs the step. It is called again after a transient error if `probe` says that the goal is not reached, so it must be safe to
    * repeat.
@@ -42,11 +42,11 @@ export interface StepHandler<S, R extends StepMemo = StepMemo> {
    * @param seen - The last probe result or error.
    * @param next - The advice from `probe`, if it gave any.
    */
-  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseDraft };
+  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
 }
 
 /** Describes a step that has not reached its goal yet. */
-export interface PendingStatus {
+export interface PendingStepStatus {
   readonly seen: string;
   readonly next?: string;
   /** If the step gives up in this state, this code replaces the one from `onTimeout`. */
@@ -58,9 +58,9 @@ export type StepProbeResult =
   /**
    * The goal is not reached yet. `alsoMs` extends the timeout for something that finishes by itself, and `afterMs` delays the next probe.
    */
-  | (PendingStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
+  | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
   /** The step failed with a transient error, and should be retried after `afterMs` if it has attempts left. */
-  | (PendingStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number });
+  | (PendingStepStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number });
 
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function pauseOnTimeout(

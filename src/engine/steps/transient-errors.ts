@@ -37,7 +37,7 @@ export function isTransientError(error: unknown): error is Error {
  *
  * @throws StepNotStartedError if the query fails with a transient error.
  */
-export async function queryBeforeChanges<T>(query: Promise<T>): Promise<T> {
+export async function queryOrThrowStepNotStarted<T>(query: Promise<T>): Promise<T> {
   try {
     return await query;
   } catch (error) {

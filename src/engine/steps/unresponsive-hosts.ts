@@ -52,7 +52,7 @@ export function createUnresponsiveHostWarning(
   return { type: 'warned', subject: host, what: `${what}${suffix}`, next: `${next}; ${waits}` };
 }
 
-export const reachableAgainMessage = 'it answers again';
+export const hostReachableAgainMessage = 'it answers again';
 
 /**
  * Withdraws a warning that no longer applies, so that it does not appear in the report of a successful run.

@@ -15,16 +15,16 @@ export function getPollIntervalMs(waitedMs: number, pollMs: number, maxMs = 10_0
 }
 
 /** The background work that is being watched on hosts, keyed by `HOST WORK`. */
-export type CompletionWatches = Map<string, CompletionWatch>;
+export type RemoteWorkWatches = Map<string, CompletionWatch>;
 
-export interface WaitContext {
-  readonly watches: CompletionWatches;
+export interface RemoteWorkWaitContext {
+  readonly watches: RemoteWorkWatches;
   readonly runtime: { readonly ports: { readonly clock: Clock } };
   readonly stop: AbortSignal;
 }
 
 /** `not-yet` means that the wait timed out. `cannot` means that the host cannot report completion, so it is not asked again. */
-export type CompletionWaitResult = 'ended' | 'not-yet' | 'cannot';
+export type RemoteWorkWaitResult = 'ended' | 'not-yet' | 'cannot';
 
 interface CompletionWatch {
   readonly host: string;
@@ -43,7 +43,12 @@ const maxWatchesPerHost = 4;
  * @param wait - Blocks until the work ends on the host, or times out. It is not called while an earlier call is pending, and it must not
  * reject.
  */
-export function watchForCompletion(host: string, what: string, wait: () => Promise<CompletionWaitResult>, context: WaitContext): void {
+export function watchRemoteWork(
+  host: string,
+  what: string,
+  wait: () => Promise<RemoteWorkWaitResult>,
+  context: RemoteWorkWaitContext,
+): void {
   const { watches } = context;
   const key = `${host} ${what}`;
   const existing = watches.get(key);
@@ -66,14 +71,14 @@ export function watchForCompletion(host: string, what: string, wait: () => Promi
  * Returns true if the host has reported completion. The watch is then removed, so that a caller whose follow-up query fails does not retry
  * in a tight loop.
  */
-export function consumeCompletion(host: string, what: string, context: WaitContext): boolean {
+export function consumeRemoteWorkCompletion(host: string, what: string, context: RemoteWorkWaitContext): boolean {
   const state = context.watches.get(`${host} ${what}`)?.state;
   if (state !== 'ended' && state !== 'reported') return false;
-  stopWatchingCompletion(host, what, context);
+  stopWatchingRemoteWork(host, what, context);
   return true;
 }
 
-export function stopWatchingCompletion(host: string, what: string, context: WaitContext): void {
+export function stopWatchingRemoteWork(host: string, what: string, context: RemoteWorkWaitContext): void {
   context.watches.delete(`${host} ${what}`);
 }
 
@@ -82,7 +87,7 @@ export function stopWatchingCompletion(host: string, what: string, context: Wait
  *
  * @param host - If given, only work on this host ends the sleep.
  */
-export async function sleepUntilCompletion(ms: number, context: WaitContext, host?: string): Promise<void> {
+export async function sleepUntilRemoteWorkEnds(ms: number, context: RemoteWorkWaitContext, host?: string): Promise<void> {
   const { clock } = context.runtime.ports;
   const relevant = [...context.watches.values()].filter(
     (watch) => watch.state !== 'reported' && (host === undefined || watch.host === host),

@@ -11,7 +11,7 @@ export interface ClusterState {
   readonly takenAtMs: number;
   /** The node that runs proxroll. */
   readonly ownNode: string;
-  readonly membership: Membership;
+  readonly membership: ClusterMembership;
   /** The nodes are sorted by name. */
   readonly nodes: readonly NodeFacts[];
   /** The guests are sorted by VMID. */
@@ -39,7 +39,7 @@ export interface ClusterState {
   /** The `max_workers` setting in datacenter.cfg, which limits how many guests a node migrates at once. */
   readonly maxWorkers?: number;
   /** The holder of the cluster-wide lock, which may be this run. */
-  readonly lock: QueryResult<'free' | LockHolder>;
+  readonly lock: QueryResult<'free' | ClusterLockHolder>;
 }
 
 /** Where a storage server runs. `node` and `vmid` are both missing if the server is outside the cluster. */
@@ -53,7 +53,7 @@ export interface StorageServerLocation {
   readonly unknownBecause?: string;
 }
 
-export type Membership =
+export type ClusterMembership =
   /** A standalone node has no quorum and no other node to migrate guests to. */
   | { readonly kind: 'lone' }
   | {
@@ -188,7 +188,7 @@ export type CephFacts =
       readonly managers?: { readonly active: string; readonly standbys: readonly string[] };
     };
 
-export interface LockHolder {
+export interface ClusterLockHolder {
   readonly node: string;
   readonly run: string;
   readonly bootId: string;

@@ -1,7 +1,7 @@
 /**
  * The facts collected about one node. Optional fields are missing if they were not needed, and in cluster states saved by older releases.
  */
-import type { BackupAttempt, VmidChange } from '../guests/backup.ts';
+import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { QueryResult } from '../query-result.ts';
@@ -45,7 +45,7 @@ export interface HostFacts {
   /** Missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
   /** These facts are collected only if the configuration allows soft reboots or quick boots. */
-  readonly fastRestarts?: FastRestartFacts;
+  readonly fastRestarts?: FastRebootFacts;
   /** The packages listed in `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */
   readonly rebootRequired: QueryResult<readonly string[]>;
   /** Packages installed since the last boot that take effect with the next one, sorted. */
@@ -61,7 +61,7 @@ export interface HostFacts {
    * The guests that were created or destroyed on this node. Missing if there are none, or if the task list is unreadable (`backups` is
    * then unknown).
    */
-  readonly vmidChanges?: readonly VmidChange[];
+  readonly vmidChanges?: readonly GuestCreationOrRemoval[];
   /** The running tasks of a Proxmox Backup Server installed on this node. */
   readonly serverTasks?: QueryResult<readonly BackupServerTask[]>;
   /** Processes whose program was replaced on disk. */
@@ -98,7 +98,7 @@ export interface HostFacts {
   /** The addresses of the interfaces that are up. They are queried only if datacenter.cfg sets a migration network. */
   readonly addresses?: QueryResult<readonly string[]>;
   /** Paths on the node that guests name in their configuration. */
-  readonly files?: NodeFiles;
+  readonly files?: NodePathFactsByName;
   readonly corosyncConfig?: QueryResult<CorosyncConfigFacts>;
   /** The connected corosync links to other members. They are unknown on a standalone node. */
   readonly corosyncLinks: QueryResult<readonly string[]>;
@@ -192,7 +192,7 @@ export interface BootPartition {
 export type BootOnceLoader = 'systemd-boot' | 'grub';
 
 /** The facts that decide whether a node can use a soft reboot or a quick boot (kexec). */
-export interface FastRestartFacts {
+export interface FastRebootFacts {
   /** True if systemd counts soft reboots, which is the only way to detect one afterwards. */
   readonly isCounted: QueryResult<boolean>;
   /** True if the watchdog cannot be disabled. */
@@ -263,7 +263,7 @@ export interface PathFacts {
  * The keys are the names in guest configurations, either paths or volumes such as `local:snippets/mounts.sh`. `path` is the resolved
  * location on the node.
  */
-export type NodeFiles = Readonly<Record<string, QueryResult<PathFacts & { readonly path: string }>>>;
+export type NodePathFactsByName = Readonly<Record<string, QueryResult<PathFacts & { readonly path: string }>>>;
 
 /** A ZFS pool that `zpool status -x` reports. */
 export interface ZfsPoolFacts {

@@ -14,7 +14,7 @@ export interface BackupAttempt {
 }
 
 /** Records when a guest with this VMID was created or destroyed. Backups from before that time belong to a different guest. */
-export interface VmidChange {
+export interface GuestCreationOrRemoval {
   readonly vmid: number;
   readonly atMs: number;
 }

@@ -12,7 +12,7 @@ export interface DiskMigrationLimits {
   readonly replica_age_minutes?: number;
 }
 
-export const defaultDiskLimits = { copied_disks_gib: 100, replica_age_minutes: 60 } as const;
+export const defaultDiskMigrationLimits = { copied_disks_gib: 100, replica_age_minutes: 60 } as const;
 
 /** Lists the disks on non-shared storage. Cloud-init and TPM state are excluded, because `qm` copies them automatically. */
 export function listLocalDisks(guest: GuestFacts, cluster: ClusterState): readonly GuestVolume[] {
@@ -39,16 +39,16 @@ export function hasLocalDisks(guest: GuestFacts, cluster: ClusterState): boolean
 /** Returns true if all local disks are replicated, so that a migration copies very little. */
 export function isFullyReplicated(guest: GuestFacts, cluster: ClusterState): boolean {
   const disks = listLocalDisks(guest, cluster);
-  return disks.length > 0 && isReplicated(guest) && disks.every((disk) => disk.replicated !== false);
+  return disks.length > 0 && isGuestReplicated(guest) && disks.every((disk) => disk.replicated !== false);
 }
 
-export function isReplicated(guest: GuestFacts): boolean {
+export function isGuestReplicated(guest: GuestFacts): boolean {
   return guest.replicas !== undefined && (!guest.replicas.known || guest.replicas.value.length > 0);
 }
 
 export function listUnreplicatedDisks(guest: GuestFacts, cluster: ClusterState): readonly GuestVolume[] {
   const disks = listLocalDisks(guest, cluster);
-  return isReplicated(guest) ? disks.filter(({ replicated }) => replicated === false) : disks;
+  return isGuestReplicated(guest) ? disks.filter(({ replicated }) => replicated === false) : disks;
 }
 
 /** Lists the reasons why these local disks must not be copied to any node. */
@@ -61,7 +61,7 @@ export function findDiskCopyObstacles(
   const live = guest.kind === 'qemu';
   if (disks.length === 0 || !guest.config.known) return [];
   const bytes = disks.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0);
-  const limit = limits.copied_disks_gib ?? defaultDiskLimits.copied_disks_gib;
+  const limit = limits.copied_disks_gib ?? defaultDiskMigrationLimits.copied_disks_gib;
   const { snapshots = [] } = guest.config.value;
   const uncopyable = disks.filter(
     (disk) => !isCopyableStorageType(findVolumeStorage(disk, guest.node, cluster.storages)?.plugin, snapshots.length > 0, live),
@@ -105,7 +105,7 @@ function checkReplicaAge({ lastSyncS, switchedOff }: ReplicaFacts, nowMs: number
   if (!lastSyncS.known) return [`the age of its replica there is unknown (${lastSyncS.why})`];
   if (lastSyncS.value === 0) return ['its replica there was never synced'];
   const ageMs = nowMs - lastSyncS.value * 1000;
-  const limit = limits.replica_age_minutes ?? defaultDiskLimits.replica_age_minutes;
+  const limit = limits.replica_age_minutes ?? defaultDiskMigrationLimits.replica_age_minutes;
   return ageMs > limit * 60_000 ? [`its replica there is ${formatDuration(ageMs)} old, but the limit is ${limit} min`] : [];
 }
 

@@ -33,10 +33,10 @@ export const evacuationMethods = [
 export type EvacuationMethod = (typeof evacuationMethods)[number];
 
 export function chooseEvacuationMethod(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): EvacuationMethod {
-  return chooseMethodForPolicy(getGuestPolicy(guest, config), guest, cluster);
+  return chooseEvacuationMethodForPolicy(getGuestPolicy(guest, config), guest, cluster);
 }
 
-export function chooseMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, cluster: ClusterState): EvacuationMethod {
+export function chooseEvacuationMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, cluster: ClusterState): EvacuationMethod {
   if (policy === 'block') return 'block';
   if (isHaManagedGuest(guest, cluster)) return policy === 'shutdown' ? 'ha-stop' : 'ha-manager';
   if (policy === 'shutdown' || policy === 'leave') return policy;
@@ -51,7 +51,7 @@ export function chooseMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, cl
 }
 
 /** Returns true if the guest migrates, so another node needs capacity for it. */
-export function needsTargetNode(method: EvacuationMethod): boolean {
+export function evacuationNeedsTargetNode(method: EvacuationMethod): boolean {
   return !['ha-stop', 'shutdown', 'leave', 'block'].includes(method);
 }
 
@@ -79,7 +79,7 @@ export function mustLeaveBeforeReboot(guest: GuestFacts, cluster: ClusterState, 
   return needsEvacuation(guest) && chooseEvacuationMethod(guest, cluster, config) !== 'leave';
 }
 
-export function methodRestartsGuest(method: EvacuationMethod, kind: GuestKind): boolean {
+export function evacuationRestartsGuest(method: EvacuationMethod, kind: GuestKind): boolean {
   return (
     ['restart-migration', 'restart-elsewhere', 'shutdown', 'ha-stop', 'leave'].includes(method) || (kind === 'lxc' && method !== 'block')
   );

@@ -2,7 +2,7 @@
 import { formatHealthProblem, type HealthProblem } from '../run/health.ts';
 import type { TemporaryChange } from '../run/temporary-change.ts';
 
-export interface FinalGuestState {
+export interface PostRunGuestCheck {
   /** The guests that are not on their planned node, or that were running before the run and are stopped now. */
   readonly elsewhere: readonly DisplacedGuest[];
   /** VMs that started before QEMU was upgraded. */
@@ -37,8 +37,8 @@ function isPlacedByHa({ placedByHa, why }: DisplacedGuest): boolean {
 /**
  * Lists the problems that need attention. Guests with an unreverted temporary change are omitted, because those are reported separately.
  */
-export function listFinalGuestProblems(
-  { elsewhere, silent = [], unresponsive = [], unseen }: FinalGuestState,
+export function listPostRunGuestProblems(
+  { elsewhere, silent = [], unresponsive = [], unseen }: PostRunGuestCheck,
   changes: readonly TemporaryChange[],
 ): readonly string[] {
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
@@ -56,7 +56,7 @@ export function formatUnreachableNode(why: string): string {
 }
 
 /** Lists the remarks that need no action. */
-export function listFinalGuestRemarks({ elsewhere, oldQemu }: FinalGuestState): readonly string[] {
+export function listPostRunGuestRemarks({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
   const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
   return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];

@@ -159,11 +159,11 @@ export interface SshTarget {
   readonly address: string;
   /** The port defaults to 22. */
   readonly port?: number;
-  readonly device?: DeviceLogin;
+  readonly device?: NetworkDeviceSshLogin;
 }
 
 /** The SSH login of a network device. The device has a single user, who is root regardless of the user name. */
-export interface DeviceLogin {
+export interface NetworkDeviceSshLogin {
   /** The configuration key under which the password is stored. Without it, proxroll logs in with its own SSH key. */
   readonly password?: string;
   /** The MD5 or SHA256 fingerprint of the device's host key, as reported by its controller. */

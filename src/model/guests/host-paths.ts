@@ -4,7 +4,7 @@
  */
 import { indexStoragesByNode } from './disks.ts';
 import type { GuestFacts, RequiredHostPath } from './guest.ts';
-import type { NodeFacts, NodeFiles } from '../cluster/node.ts';
+import type { NodeFacts, NodePathFactsByName } from '../cluster/node.ts';
 import type { ClusterState, StorageFacts } from '../cluster/cluster-state.ts';
 import { isLiveMigration, type EvacuationMethod } from './evacuation-method.ts';
 
@@ -75,7 +75,7 @@ export function findMissingOptionalPaths(guest: GuestFacts, target: NodeFacts, c
 }
 
 /** Describes the missing paths that a VM does not need for a live migration, but would need to start on the target. */
-export function findPathsMissingAtStart(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
+export function findMissingPathsNeededToStartGuest(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
   return listRequiredHostPaths(guest).flatMap((need) => (need.atStart === true ? (checkPathOnNode(need, target, cluster) ?? []) : []));
 }
 
@@ -97,7 +97,7 @@ function isPathOnSharedStorage({ path }: RequiredHostPath, { node }: GuestFacts,
   return findPathStorage(node, path, cluster)?.shared === true;
 }
 
-function findNodeFile(node: NodeFacts | undefined, name: string): NodeFiles[string] | undefined {
+function findNodeFile(node: NodeFacts | undefined, name: string): NodePathFactsByName[string] | undefined {
   return node?.host.answered === true ? node.host.facts.files?.[name] : undefined;
 }
 

@@ -8,7 +8,7 @@ import {
   findDiskCopyObstacles,
   isFullyReplicated,
   isEfiDisk,
-  isReplicated,
+  isGuestReplicated,
   isOnSharedStorage,
   listLocalDisks,
   findReplicaObstacles,
@@ -209,7 +209,7 @@ function findReplicationObstacles(
   cluster: ClusterState,
   { way, disks = {} }: MigrationCheckOptions,
 ): readonly string[] {
-  if (way === undefined || way === 'ha-manager' || !isReplicated(guest)) return [];
+  if (way === undefined || way === 'ha-manager' || !isGuestReplicated(guest)) return [];
   if (isFullyReplicated(guest, cluster) || isLiveMigration(way, guest)) return findReplicaObstacles(guest, target, cluster, disks);
   return [];
 }

@@ -11,7 +11,7 @@ export interface PasswordCredentials {
   readonly trusts?: string;
 }
 
-export interface HeaderCredentials {
+export interface AuthorizationHeaderCredentials {
   /** The complete value of the `Authorization` header. It is missing if the service needs none. */
   readonly authorization?: string;
   /** PEM certificates to trust instead of the system's CAs. */
@@ -19,4 +19,4 @@ export interface HeaderCredentials {
 }
 
 /** The keys are configuration paths such as `machines.network`. Credentials that could not be read are missing. */
-export type CredentialsByConfigKey = Readonly<Record<string, ApiKeyCredentials | PasswordCredentials | HeaderCredentials>>;
+export type CredentialsByConfigKey = Readonly<Record<string, ApiKeyCredentials | PasswordCredentials | AuthorizationHeaderCredentials>>;

@@ -123,13 +123,13 @@ export interface PlanReference {
  * Checks whether the reference identifies this plan. Releases up to 0.3.0 computed digests differently, so if the digests differ, the
  * digest of the referenced saved plan is recomputed and compared.
  */
-export function matchesPlan(reference: PlanReference, plan: Plan): boolean {
+export function referenceMatchesPlan(reference: PlanReference, plan: Plan): boolean {
   const digest = computePlanDigest(plan);
   return reference.digest === digest || (reference.plan !== undefined && computePlanDigest(reference.plan) === digest);
 }
 
 /** Checks that two plans have the same machines in the same order, with the same steps and the same effect on guests. */
-export function differsInPackagesOnly(before: Plan, after: Plan): boolean {
+export function plansDifferOnlyInPackages(before: Plan, after: Plan): boolean {
   const hashWithoutUpdates = (plan: Plan) => hashFacts(listPlanFacts(plan).filter(({ followsUpdates }) => followsUpdates !== true));
   return hashWithoutUpdates(before) === hashWithoutUpdates(after);
 }

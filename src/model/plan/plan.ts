@@ -29,9 +29,9 @@ export interface NodePlan {
    * The migrations that drain the node, ordered so that each guest fits: first those that free capacity elsewhere, then the node's own
    * guests. It is missing if no placement was found.
    */
-  readonly out?: readonly PlannedMove[];
+  readonly out?: readonly PlannedGuestMigration[];
   /** The migrations that bring guests back once the node is healthy. */
-  readonly back?: readonly PlannedMove[];
+  readonly back?: readonly PlannedGuestMigration[];
   /** A remark for the user, such as why the node has this position in the order. */
   readonly note?: string;
 }
@@ -83,7 +83,7 @@ export interface GuestEvacuation {
 }
 
 /** The target is checked again just before the migration, and a different one is chosen if the guest no longer fits. */
-export interface PlannedMove {
+export interface PlannedGuestMigration {
   readonly vmid: number;
   readonly title: string;
   readonly from: string;
@@ -98,7 +98,7 @@ export type MigrationPlanSummary =
       readonly movedBytes: number;
       /** No possible plan could migrate fewer bytes than this. */
       readonly boundBytes: number;
-      readonly without: GreedyPlacementResult;
+      readonly without: GreedyPlacementBaseline;
       /**
        * Gaps in redundancy: if the node `also` failed while `node` reboots, the remaining nodes would lack `missingBytes` of memory
        * for the guests.
@@ -114,14 +114,14 @@ export type MigrationPlanSummary =
       readonly guests: readonly string[];
       /** The node to which the HA manager would send the first of these guests anyway, because it counts services and not memory. */
       readonly sentTo?: string;
-      readonly without: GreedyPlacementResult;
+      readonly without: GreedyPlacementBaseline;
     };
 
 /**
  * A baseline for comparison: the result of moving each guest to the node with the most free memory. `stranded` lists the VMIDs that would
  * not fit.
  */
-export interface GreedyPlacementResult {
+export interface GreedyPlacementBaseline {
   readonly movedBytes: number;
   readonly stranded: readonly number[];
 }
@@ -140,7 +140,7 @@ export interface SkipReason {
 
 export const nodeUpToDateReason = 'nothing pending, no reboot due';
 
-export const nothingPendingReason = { why: nodeUpToDateReason, upToDate: true } as const;
+export const noUpdatesSkipReason = { why: nodeUpToDateReason, upToDate: true } as const;
 export const certificateNotDueReason = { why: 'valid for long enough', upToDate: true } as const;
 
 /** Plans and journals of 0.3.0 and earlier have no `upToDate` field, and always used one of these sentences. */

@@ -64,7 +64,7 @@ export interface TryKernelStep extends StepWithKind<'try-kernel'> {
 export type KeepKernelStep = StepWithKind<'keep-kernel'>;
 /** Waits until the node is as healthy as before. */
 export interface RejoinStep extends StepWithKind<'rejoin'> {
-  readonly before: NodeBaseline;
+  readonly before: NodeHealthBaseline;
 }
 export type UnsetNooutStep = StepWithKind<'protect-off'>;
 export type MaintenanceOffStep = StepWithKind<'maintenance-off'>;
@@ -171,7 +171,7 @@ export type NodeStepKind = NodeStep['kind'];
  * The state of a node before its turn, which it must regain afterwards. Optional fields are missing in older journals and are then not
  * compared.
  */
-export interface NodeBaseline {
+export interface NodeHealthBaseline {
   readonly bootId: string;
   readonly failedUnits: readonly string[];
   /** The essential systemd units that were active. */

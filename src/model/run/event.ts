@@ -4,12 +4,12 @@
  */
 import type { Finding } from './finding.ts';
 import type { NamedGuest } from '../guests/guest.ts';
-import type { FinalGuestState } from '../guests/final-guest-state.ts';
-import type { GuestBaseline, HealthProblem } from './health.ts';
+import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
+import type { GuestHealthBaseline, HealthProblem } from './health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason } from './pause.ts';
 import { isUpToDate, type Plan } from '../plan/plan.ts';
-import type { NodeBaseline, Step, StepId } from '../plan/step.ts';
+import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 
 export type RunEvent =
   | {
@@ -51,13 +51,13 @@ export type RunEvent =
     }
   | {
       readonly type: 'steps.planned';
-      readonly wave: Wave;
+      readonly wave: StepGroupId;
       readonly steps: readonly Step[];
       /** The state of the node before its turn. */
-      readonly before?: NodeBaseline;
+      readonly before?: NodeHealthBaseline;
       /** The reason why a due reboot is skipped. */
       readonly left?: string;
-      readonly failed?: FailedTurn;
+      readonly failed?: FailedMachinePatch;
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
@@ -65,7 +65,7 @@ export type RunEvent =
    * Written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out whether the
    * step took effect.
    */
-  | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepMemo }
+  | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepRecoveryData }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
       readonly type: 'step.done';
@@ -83,7 +83,7 @@ export type RunEvent =
    * Records which health probes each guest passed before being restarted. `turn` names the node or machine whose patching restarts the
    * guests.
    */
-  | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestBaseline[] }
+  | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestHealthBaseline[] }
   /** Written before a guest is migrated, stopped or started. */
   | (NamedGuest & {
       readonly type: 'guest.leaving';
@@ -148,7 +148,7 @@ export type RunEvent =
       readonly type: 'run.finished';
       readonly patched: readonly string[];
       readonly left: readonly string[];
-      readonly after?: FinalGuestState;
+      readonly after?: PostRunGuestCheck;
       readonly unhealthy?: readonly HealthProblem[];
     }
   /** The run was ended early. If `refused` is set, no user cancelled it: its plan was not allowed to run, and `refused` says why. */
@@ -165,7 +165,7 @@ export interface QuorumVotes {
 export type EventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent, { type: T }>, 'type'>;
 
 /** Holds the reason why a machine's changes are being undone, and the message to report afterwards. */
-export interface FailedTurn {
+export interface FailedMachinePatch {
   readonly why: string;
   readonly undone: string;
 }
@@ -184,13 +184,19 @@ export interface HaManagedGuest extends NamedGuest {
  * - `turn:MACHINE`: the whole turn of a machine that is not a node.
  * - `undo:MACHINE`: the steps that undo a failed turn.
  */
-export type Wave = RunWideWave | `before:${string}` | `after:${string}` | `again:${string}` | `turn:${string}` | `undo:${string}`;
+export type StepGroupId =
+  | RunWideStepGroupId
+  | `before:${string}`
+  | `after:${string}`
+  | `again:${string}`
+  | `turn:${string}`
+  | `undo:${string}`;
 
 /**
  * `refresh-machines` updates the package lists of machines that are not nodes. `put-back` reverts temporary changes when a run pauses or
  * ends.
  */
-export type RunWideWave = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'put-back';
+export type RunWideStepGroupId = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'put-back';
 
 /**
  * An operation on a guest. `disk-migration` is a live migration that also copies local disks or switches to their replica. `halt` shuts a
@@ -205,7 +211,7 @@ export type GuestOperation =
   | 'shutdown'
   | 'start';
 
-export type StepMemo = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+export type StepRecoveryData = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 export interface JournalEntry {
   readonly v: 1;
@@ -226,7 +232,7 @@ export function getGuestStayReason({ stays, what }: Extract<RunEvent, { type: 'w
   return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(what)?.[1];
 }
 
-export function wasNodeGivenUp({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {
+export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {
   return givenUp ?? left.some((why) => why.startsWith('given up: '));
 }
 

@@ -28,7 +28,7 @@ export function isBlockingFinding(finding: Finding): boolean {
 }
 
 /** The explanation of a check, pause or exit code. `proxroll explain` prints it, and `docs/problems.md` is generated from it. */
-export interface Explanation {
+export interface ProblemCodeExplanation {
   readonly means: string;
   /** Empty if no action is needed. */
   readonly fix: string;

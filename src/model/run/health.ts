@@ -2,7 +2,7 @@
 import type { NamedGuest } from '../guests/guest.ts';
 
 /** Records which probes succeeded in a guest before the run restarted it. */
-export interface GuestBaseline extends NamedGuest {
+export interface GuestHealthBaseline extends NamedGuest {
   /** The names of the probes that succeeded: its guest agent, and its `checks` as they are written in the configuration. */
   readonly probes: readonly string[];
   /** The address at which its checks succeeded. */

@@ -57,7 +57,7 @@ export function getPauseTraits(code: PauseCode): PauseTraits {
   return Object.hasOwn(traitsByPauseCode, code) ? traitsByPauseCode[code] : {};
 }
 
-export function describePauseWaitsFor(code: PauseCode): 'you' | 'the next window' {
+export function describeWhatPauseWaitsFor(code: PauseCode): 'you' | 'the next window' {
   return code === 'window.closed' ? 'the next window' : 'you';
 }
 
@@ -75,11 +75,11 @@ export interface PauseReason {
  * A pause reason whose advice may depend on the command that tries again. That command is `proxroll resume` if the run pauses, but a
  * different one if the run continues without the machine.
  */
-export interface PauseDraft extends Omit<PauseReason, 'next'> {
+export interface PauseReasonTemplate extends Omit<PauseReason, 'next'> {
   readonly next: string | ((retryCommand: string) => string);
 }
 
-export function toPauseReason(draft: PauseDraft, retryCommand: string): PauseReason {
+export function toPauseReason(draft: PauseReasonTemplate, retryCommand: string): PauseReason {
   return { ...draft, next: typeof draft.next === 'string' ? draft.next : draft.next(retryCommand) };
 }
 
@@ -88,7 +88,7 @@ export class PauseError extends Error {
   readonly reason: PauseReason;
   constructor(
     readonly code: PauseCode,
-    readonly draft: PauseDraft,
+    readonly draft: PauseReasonTemplate,
     options?: { readonly cause?: unknown },
   ) {
     const reason = toPauseReason(draft, 'proxroll resume');

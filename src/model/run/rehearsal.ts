@@ -14,17 +14,17 @@ export interface RehearsalProgress {
   readonly share: number;
 }
 
-export interface TranscriptLine {
+export interface RehearsalTranscriptLine {
   readonly atMs: number;
   /** The subject is `proxroll`, `cluster`, the name of a node or guest, or `!` for an injected fault. */
   readonly subject: string;
   readonly text: string;
   readonly level: 'info' | 'warning' | 'err';
-  readonly margin?: SafetyMargin;
+  readonly margin?: ClusterSpareCapacity;
 }
 
 /** The votes and memory that the cluster has to spare while a node is down. */
-export interface SafetyMargin {
+export interface ClusterSpareCapacity {
   readonly node: string;
   readonly atMs: number;
   /** Missing on a standalone node. */
@@ -56,8 +56,8 @@ export interface NodeTurnTiming {
 export interface RehearsalResult {
   readonly end: RehearsalEnd;
   readonly findings: readonly Finding[];
-  readonly acts: readonly TranscriptLine[];
-  readonly margins: readonly SafetyMargin[];
+  readonly acts: readonly RehearsalTranscriptLine[];
+  readonly margins: readonly ClusterSpareCapacity[];
   readonly turns: readonly NodeTurnTiming[];
   /** The invariants that were violated. Each of them indicates a bug. */
   readonly broken: readonly string[];

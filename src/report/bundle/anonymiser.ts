@@ -6,10 +6,10 @@ import type { Config } from '../../config/schema.ts';
 import { secretPatterns } from '../../model/text/redact.ts';
 import {
   proxmoxAccountPattern,
-  dottedNamePattern,
+  domainLikeNamePattern,
   hostInUrlOrErrorPattern,
-  isCommonLogin,
-  isPublicHost,
+  isBuiltInLoginName,
+  isWellKnownPublicHost,
   looksLikeHost,
 } from './private-names.ts';
 
@@ -136,17 +136,17 @@ function removeGuestNames(text: string, placeholders: Placeholders): string {
 
 /** Removes the hosts in the configuration, the hosts named by URLs and network errors, and anything else that ends like a domain. */
 function createHostRemover(files: Files, config: Config, placeholders: Placeholders): (text: string) => string {
-  const configured = new Set(JSON.stringify(config).toLowerCase().match(dottedNamePattern));
+  const configured = new Set(JSON.stringify(config).toLowerCase().match(domainLikeNamePattern));
   const named = new Set(Object.values(files).flatMap((text) => text.toLowerCase().match(hostInUrlOrErrorPattern) ?? []));
   const replace = (text: string, pattern: RegExp, isHost: (name: string) => boolean) =>
     text.replaceAll(pattern, (found) => {
       const name = found.toLowerCase();
-      return configured.has(name) || (isHost(name) && !isPublicHost(name)) ? placeholders.replace('address', name) : found;
+      return configured.has(name) || (isHost(name) && !isWellKnownPublicHost(name)) ? placeholders.replace('address', name) : found;
     });
   return (text) =>
     replace(
       replace(text, hostInUrlOrErrorPattern, () => true),
-      dottedNamePattern,
+      domainLikeNamePattern,
       (name) => named.has(name) || looksLikeHost(name),
     );
 }
@@ -160,7 +160,7 @@ function createLoginRemover(files: Files, placeholders: Placeholders): (text: st
       .replace(/ from \S+$/, '')
       .replaceAll(/\\(.)/g, '$1'),
   );
-  const known = [...new Set(logins)].filter((login) => !isCommonLogin(login)).map(escapeRegExp);
+  const known = [...new Set(logins)].filter((login) => !isBuiltInLoginName(login)).map(escapeRegExp);
   // A login name may be an ordinary word, so it is only removed after the word "by".
   const caller = new RegExp(`(?<=\\bby:?\\s{1,40})(?:${known.join('|')})(?![\\w@])`, 'g');
   const placeholder = (login: string) => placeholders.replace('login', login);
@@ -227,7 +227,7 @@ function cleanValue(value: unknown, clean: (text: string) => string, placeholder
     if (isGuest && name === 'name') return placeholders.replace('guest name', item);
     if (name !== 'user' && !(isRunEvent && name === 'by')) return cleanValue(item, clean, placeholders, name);
     const [login = '', ...origin] = item.split(' from ');
-    return [login === '' || isCommonLogin(login) ? login : placeholders.replace('login', login), ...origin.map(clean)].join(' from ');
+    return [login === '' || isBuiltInLoginName(login) ? login : placeholders.replace('login', login), ...origin.map(clean)].join(' from ');
   };
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [clean(name), cleanField(name, item)]));
 }

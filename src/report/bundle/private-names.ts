@@ -1,7 +1,7 @@
 /** Recognises host names and logins in free text, for the anonymiser. */
 
 /** Matches names such as `www.example.org` anywhere. File names, versions and configuration keys can match too. */
-export const dottedNamePattern = /(?<![\w.-])(?:[a-z0-9-]{1,63}\.){1,10}[a-z][a-z0-9-]{1,62}(?![\w-])/gi;
+export const domainLikeNamePattern = /(?<![\w.-])(?:[a-z0-9-]{1,63}\.){1,10}[a-z][a-z0-9-]{1,62}(?![\w-])/gi;
 
 /**
  * Matches a name in a position where it must be a host: in a URL (even after a redacted password), or in an error from apt, curl or ssh.
@@ -24,7 +24,7 @@ const topLevelDomain =
 const fileExtension = /^[^.]+\.(?:sh|so|py|pl|pm|js|ts|md|ko|db|rs|cf|rb|go|mo|la|in)$|\.(?:gz|xz|ko|so)$/;
 
 /** The name must be in lower case. */
-export function isPublicHost(name: string): boolean {
+export function isWellKnownPublicHost(name: string): boolean {
   return publicHost.test(name);
 }
 
@@ -38,6 +38,6 @@ export const proxmoxAccountPattern =
   /(?<![\p{L}\p{N}_.+-])(?!root@pam\b)[\p{L}\p{N}_.+-]{1,64}@(?:pam|pve|pbs)(?![\w.-]*\w)(?:![\w.-]{1,64})?|(?<=\bUPID:(?:[^:\s]{0,64}:){6})(?!root@pam:|\[)[^:\s]{1,200}(?=:)/gu;
 
 /** These logins exist on every cluster and identify no person. */
-export function isCommonLogin(login: string): boolean {
+export function isBuiltInLoginName(login: string): boolean {
   return ['root', 'root@pam', 'the timer'].includes(login);
 }

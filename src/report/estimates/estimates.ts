@@ -12,7 +12,7 @@ import type { MachineStatusRow } from '../status/machine-rows.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { isShutdownMethod } from '../../model/guests/evacuation-method.ts';
 import {
-  guessPercentiles,
+  defaultDurationPercentiles,
   getEvacuatedMemoryBytes,
   getTimedStepKind,
   buildStepDurationStats,
@@ -32,7 +32,7 @@ export type EstimatedEndTime = DurationPercentiles;
  * @param earlierRuns - Their step times are used together with those of the current run.
  * @returns The end times by machine name. A machine without a reliable estimate has no entry.
  */
-export function estimateEndTimes(
+export function estimateMachineEndTimes(
   state: RunState,
   rows: readonly MachineStatusRow[],
   nowMs: number,
@@ -57,7 +57,11 @@ export function estimateEndTimes(
 }
 
 /** Estimates how long it takes to update one node according to the plan, or returns `undefined` if there is too little data. */
-export function estimateTurnDurationMs(state: Pick<RunState, 'plan'>, node: string, earlierRuns: readonly RunState[]): number | undefined {
+export function estimateNodeUpdateDurationMs(
+  state: Pick<RunState, 'plan'>,
+  node: string,
+  earlierRuns: readonly RunState[],
+): number | undefined {
   const nodePlan = state.plan?.tracks.find((other) => other.node === node);
   return nodePlan === undefined ? undefined : sumMedianDurations(nodePlan.steps, state, buildStepDurationStats(earlierRuns));
 }
@@ -138,7 +142,7 @@ function estimateRemainingTime(
 function estimateStep(state: Pick<RunState, 'plan'>, step: Step, stats: StepDurationStats): DurationPercentiles | undefined {
   const usuallyS = isMachineStep(step) ? step.usuallyS : findStepTraits(step.kind)?.usuallyS;
   if (!stats.isMeasured(getTimedStepKind(step)))
-    return usuallyS === undefined || usuallyS >= longStepS ? undefined : guessPercentiles(usuallyS);
+    return usuallyS === undefined || usuallyS >= longStepS ? undefined : defaultDurationPercentiles(usuallyS);
   if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.node, getTimedStepKind(step));
   const bytes = getEvacuatedMemoryBytes(state, step.node);
   // Draining takes no time if no guest has to leave the node.

@@ -59,12 +59,12 @@ export function buildStepDurationStats(runs: readonly RunState[]): StepDurationS
       if (kind === 'drain' || kind === 'return') return estimateMigrations(relevant, movedBytes);
       if (relevant.length > 0) return computePercentiles(relevant.map(({ ms }) => ms));
       const usuallyS = findStepTraits(kind)?.usuallyS;
-      return usuallyS === undefined ? undefined : guessPercentiles(usuallyS);
+      return usuallyS === undefined ? undefined : defaultDurationPercentiles(usuallyS);
     },
   };
 }
 
-export function guessPercentiles(usuallyS: number): DurationPercentiles {
+export function defaultDurationPercentiles(usuallyS: number): DurationPercentiles {
   return { p50: usuallyS * 1000, p95: 2 * usuallyS * 1000 };
 }
 

@@ -7,7 +7,7 @@ import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitl
 import type { RunReport } from '../run-report/run-report.ts';
 import {
   buildReportSections,
-  buildStepsTable,
+  buildReportStepsTable,
   buildUrgentReportSections,
   type ReportCell,
   type ReportSection,
@@ -38,7 +38,7 @@ export function renderHtmlReport(report: RunReport): string {
       <body>
         ${renderHeader(report)}
         <main>
-          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderTimeline(report, renderReportTable({ ...buildStepsTable(report), summary: 'Every step with its time and reason', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
+          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderTimeline(report, renderReportTable({ ...buildReportStepsTable(report), summary: 'Every step with its time and reason', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
         </main>
         <footer>
           <p>

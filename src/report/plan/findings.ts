@@ -29,7 +29,7 @@ const labelWidth = 9;
  */
 export function formatFindings(findings: readonly Finding[], options: TextOutputOptions, readySummary = 'a run can start'): string {
   const colourize = createColourizer(options.colour);
-  const groups = groupSimilarFindings(sortBySeverity(findings));
+  const groups = groupSimilarFindings(sortFindingsBySeverity(findings));
   const paragraphs = groups.map(([first, ...similar]) => formatFinding(first, similar, options, colourize));
   return [
     formatVerdict(
@@ -61,7 +61,7 @@ export function groupSimilarFindings(findings: readonly Finding[]): readonly (re
 }
 
 /** Sorts the most severe findings first, and keeps the original order within each severity. */
-export function sortBySeverity(findings: readonly Finding[]): readonly Finding[] {
+export function sortFindingsBySeverity(findings: readonly Finding[]): readonly Finding[] {
   return severityOrder.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
 }
 

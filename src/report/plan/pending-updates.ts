@@ -3,7 +3,7 @@
  * them.
  */
 import { defaultConfigFile } from '../../config/source.ts';
-import { suggestValidName } from '../../config/sections/value-schemas.ts';
+import { suggestValidEntryName } from '../../config/sections/value-schemas.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { escapeControlCharacters } from '../../model/text/untrusted-text.ts';
 import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
@@ -89,7 +89,9 @@ export function formatDeviceUpdateTable(
       : [
           `  ${controller}:`,
           '    devices:',
-          ...unconfigured.map(({ mac, name }) => `      '${mac}': ${JSON.stringify(suggestValidName(name) || mac.replaceAll(':', '-'))}`),
+          ...unconfigured.map(
+            ({ mac, name }) => `      '${mac}': ${JSON.stringify(suggestValidEntryName(name) || mac.replaceAll(':', '-'))}`,
+          ),
         ];
   });
   return [

@@ -15,7 +15,7 @@ import {
   type NodePlan,
 } from '../../model/plan/plan.ts';
 import { listFastRebootRefusals, fastRebootLabels, getShortStepKind } from '../../model/plan/step.ts';
-import { needsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
 import { estimateRunDurationMs } from '../estimates/estimates.ts';
@@ -44,14 +44,14 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       : [
           colourize('bold', 'nodes, one at a time'),
           ...formatTurns(
-            tracks.map((nodePlan, index) => describeNodeTurn(nodePlan, index, tracks, stats)),
+            tracks.map((nodePlan, index) => describeNodePlan(nodePlan, index, tracks, stats)),
             nameWidth,
             width,
           ),
         ]),
     ...stages.flatMap((stage) => [
       colourize('bold', stage),
-      ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachineTurn), nameWidth, width),
+      ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachinePlan), nameWidth, width),
     ]),
     ...(skipped.length === 0
       ? []
@@ -68,7 +68,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
 }
 
 /** Describes in words what a run will do to one machine and its guests. */
-export interface TurnDescription {
+export interface MachinePlanDescription {
   readonly node: string;
   readonly facts: readonly string[];
 }
@@ -78,16 +78,16 @@ export interface TurnDescription {
  *
  * @param stats - Without measured step times, the duration of a normal reboot is not mentioned.
  */
-export function describeNodeTurn(
+export function describeNodePlan(
   nodePlan: NodePlan,
   index: number,
   tracks: readonly NodePlan[],
   stats = buildStepDurationStats([]),
-): TurnDescription {
+): MachinePlanDescription {
   return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], stats) };
 }
 
-export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): TurnDescription {
+export function describeMachinePlan({ node, steps, gets, note }: MachinePlan): MachinePlanDescription {
   const stopped = steps
     .flatMap(({ kind, dependants = [] }) => (getShortStepKind(kind) === 'shut-guests' ? dependants : []))
     .map(({ title }) => title);
@@ -97,7 +97,7 @@ export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): T
   };
 }
 
-function formatTurns(turns: readonly TurnDescription[], nameWidth: number, width: number): readonly string[] {
+function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number, width: number): readonly string[] {
   const rows = turns.map(({ node, facts }) => ({
     head: `  ${padToWidth(node, nameWidth)}`,
     facts: facts.map((fact) => toSingleLine(fact)),
@@ -147,7 +147,7 @@ function describePackages({ set }: NodePlan): string {
  */
 function describeGuests({ guests, steps }: NodePlan, targets: readonly string[]): readonly string[] {
   if (guests.length === 0) return [];
-  const moving = guests.filter((guest) => needsTargetNode(guest.way));
+  const moving = guests.filter((guest) => evacuationNeedsTargetNode(guest.way));
   const titles = (...methods: readonly EvacuationMethod[]) =>
     guests.filter((guest) => methods.includes(guest.way)).map((guest) => guest.title);
   const restarted = guests

@@ -1,7 +1,7 @@
 /** Formats the result of a rehearsal: what could not be simulated, the log with its safety margins, a table of turns, and the outcome. */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { TranscriptLine, SafetyMargin, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
+import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
@@ -48,13 +48,13 @@ function formatHeader(
   ];
 }
 
-const levelColours: Readonly<Record<TranscriptLine['level'], TerminalColour | undefined>> = {
+const levelColours: Readonly<Record<RehearsalTranscriptLine['level'], TerminalColour | undefined>> = {
   info: undefined,
   warning: 'yellow',
   err: 'red',
 };
 
-function formatLog(acts: readonly TranscriptLine[], colourize: Colourize): readonly string[] {
+function formatLog(acts: readonly RehearsalTranscriptLine[], colourize: Colourize): readonly string[] {
   const subject = Math.max(8, ...acts.map((act) => getDisplayWidth(act.subject)));
   return acts.flatMap((act) => {
     const line = `T+${formatElapsed(act.atMs)}  ${padToWidth(act.subject, subject)}  `;
@@ -66,7 +66,7 @@ function formatLog(acts: readonly TranscriptLine[], colourize: Colourize): reado
   });
 }
 
-function formatMargin({ node, votes, memory }: SafetyMargin): string {
+function formatMargin({ node, votes, memory }: ClusterSpareCapacity): string {
   const parts = [
     ...(votes === undefined ? [] : [`${pluralize(votes.left, 'vote')} ${votes.left === 1 ? 'is' : 'are'} left, ${votes.needed} needed`]),
     ...(memory === undefined ? [] : [formatFreeMemory(memory)]),
@@ -74,7 +74,7 @@ function formatMargin({ node, votes, memory }: SafetyMargin): string {
   return parts.length === 0 ? `while ${node} is down, no other node is running` : `while ${node} is down: ${parts.join('; ')}`;
 }
 
-function formatFreeMemory({ node, freeBytes }: NonNullable<SafetyMargin['memory']>): string {
+function formatFreeMemory({ node, freeBytes }: NonNullable<ClusterSpareCapacity['memory']>): string {
   return `least free memory ${formatBytes(freeBytes)} on ${node}`;
 }
 

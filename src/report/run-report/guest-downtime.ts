@@ -25,7 +25,7 @@ export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[]
     else known.spans.push(span);
   }
   return [...guests]
-    .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getCoveredDurationMs(spans) }))
+    .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getTimeSpanUnionDurationMs(spans) }))
     .filter(({ ms }) => ms > 0)
     .sort((a, b) => b.ms - a.ms || a.vmid - b.vmid);
 }
@@ -87,7 +87,7 @@ function findRecoveryTimeMs(vmid: number, sinceMs: number, { guests, returned, l
 }
 
 /** Returns the total time that the spans cover, counting overlaps only once. */
-export function getCoveredDurationMs(spans: readonly Span[]): number {
+export function getTimeSpanUnionDurationMs(spans: readonly Span[]): number {
   let sum = 0;
   let until = Number.NEGATIVE_INFINITY;
   for (const [from, to] of [...spans].sort((a, b) => a[0] - b[0])) {

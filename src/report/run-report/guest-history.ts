@@ -6,7 +6,7 @@ import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { isMachineStep, buildNodeStepId } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatTimeOfDay } from '../terminal/time-format.ts';
-import { getCoveredDurationMs, computeGuestDowntimes } from './guest-downtime.ts';
+import { getTimeSpanUnionDurationMs, computeGuestDowntimes } from './guest-downtime.ts';
 
 export interface GuestHistoryEntry {
   /**
@@ -218,7 +218,7 @@ export function computeMigrationTotals(state: RunState): MigrationTotals {
     moves.reduce((sum, move) => sum + (move.memoryBytes ?? findPlannedMemoryBytes(state, move.vmid) ?? 0), 0);
   // A migration that finished while the run was paused has no measured duration, so it does not count towards the speed.
   const timed = live.filter((move) => move.tookMs !== undefined);
-  const busyMs = getCoveredDurationMs(timed.map((move) => [move.startedAtMs, move.startedAtMs + (move.tookMs ?? 0)]));
+  const busyMs = getTimeSpanUnionDurationMs(timed.map((move) => [move.startedAtMs, move.startedAtMs + (move.tookMs ?? 0)]));
   const timedBytes = busyMs === 0 ? 0 : sumMemory(timed);
   return {
     guests: new Set(moves.map((move) => move.vmid)).size,

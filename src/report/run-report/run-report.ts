@@ -2,18 +2,18 @@
  * Builds the report of a run as plain data, from which the text, JSON and HTML versions are rendered. It depends only on the journals of
  * this run and earlier ones, so it can be rebuilt at any time.
  */
-import { isIncomplete } from '../../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import type { FinalGuestState } from '../../model/guests/final-guest-state.ts';
+import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import { isSecurityUpdate, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
 import type { SkippedMachine, NodePlan } from '../../model/plan/plan.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { getFastRebootMethod, type FastRebootMethod } from '../../model/plan/step.ts';
-import { needsTargetNode } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.ts';
 import { replayJournalEntries, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
-import { estimateTurnDurationMs } from '../estimates/estimates.ts';
+import { estimateNodeUpdateDurationMs } from '../estimates/estimates.ts';
 import { buildGuestHistories, computeMigrationTotals, wasGuestInterrupted, type GuestHistory } from './guest-history.ts';
 import { listTemporaryChangeRecords, type TemporaryChangeRecord } from '../status/temporary-changes.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../status/machine-rows.ts';
@@ -26,7 +26,7 @@ import {
   type MachineResult,
 } from '../status/results.ts';
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
-import { computeTimeBreakdown, findRunDelays, type RunDelay, type ActivityDuration } from './time-breakdown.ts';
+import { computeTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -62,13 +62,13 @@ export interface RunReport {
   readonly orphaned: readonly InterruptionTimeSpan[];
   readonly guests: readonly GuestHistory[];
   /** The guests that were not on their planned node, or still ran an old QEMU version, when the run finished. */
-  readonly after?: FinalGuestState;
+  readonly after?: PostRunGuestCheck;
   /** This is set if a machine failed or the final health check found a problem. */
   readonly incomplete?: true;
   readonly findings: readonly Finding[];
   readonly warnings: RunState['warnings'];
   readonly loans: readonly TemporaryChangeRecord[];
-  readonly shares: readonly ActivityDuration[];
+  readonly shares: readonly RunActivityDuration[];
   readonly lost: readonly RunDelay[];
   /** The number of earlier runs that the estimates are based on. */
   readonly learnedFrom: number;
@@ -109,10 +109,10 @@ export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'g
   readonly reboot?: { readonly why: string; readonly atMs: number; readonly awayMs?: number };
   /** The work that remains on this machine, with the reasons. */
   readonly left: readonly string[];
-  readonly planned?: PlannedTurn;
+  readonly planned?: PlannedNodeUpdate;
 }
 
-export interface PlannedTurn {
+export interface PlannedNodeUpdate {
   readonly packages: number;
   readonly rebootReasons: readonly string[];
   /** The planned reboot method. It is missing for a normal reboot. */
@@ -171,7 +171,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     orphaned: spans.orphaned,
     guests,
     ...omitUndefined({ after: state.after }),
-    ...(isIncomplete(state) ? { incomplete: true as const } : {}),
+    ...(hasRunFailuresOrHealthProblems(state) ? { incomplete: true as const } : {}),
     findings: state.findings,
     warnings: state.warnings,
     loans: changes,
@@ -224,15 +224,15 @@ function toRebootReport({ why, startedAtMs, endedAtMs, tookMs }: StepTimeSpan): 
   return { why, atMs: startedAtMs, ...(endedAtMs === undefined ? {} : { awayMs: tookMs }) };
 }
 
-function buildPlannedTurn(state: RunState, nodePlan: NodePlan, earlierRuns: readonly RunState[]): PlannedTurn {
+function buildPlannedTurn(state: RunState, nodePlan: NodePlan, earlierRuns: readonly RunState[]): PlannedNodeUpdate {
   // Without earlier runs the estimate would be a guess, which would be misleading next to the measured time.
-  const expectedMs = earlierRuns.length === 0 ? undefined : estimateTurnDurationMs(state, nodePlan.node, earlierRuns);
+  const expectedMs = earlierRuns.length === 0 ? undefined : estimateNodeUpdateDurationMs(state, nodePlan.node, earlierRuns);
   return {
     packages: nodePlan.set.changes.length,
     rebootReasons: nodePlan.rebootReasons,
     ...omitUndefined({ rebootBy: nodePlan.steps.map(getFastRebootMethod).find((by) => by !== undefined) }),
     guests: nodePlan.guests.length,
-    guestsGoingDown: nodePlan.guests.filter(({ way }) => !needsTargetNode(way)).length,
+    guestsGoingDown: nodePlan.guests.filter(({ way }) => !evacuationNeedsTargetNode(way)).length,
     ...omitUndefined({ expectedMs, note: nodePlan.note }),
   };
 }

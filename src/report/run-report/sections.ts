@@ -5,7 +5,7 @@ import { formatDisplacedGuest, formatOldQemuNotice, formatUnreachableNode } from
 import { isUpToDate } from '../../model/plan/plan.ts';
 import { fastRebootLabels } from '../../model/plan/step.ts';
 import { formatRoundedMinutes, formatTimeOfDay } from '../terminal/time-format.ts';
-import { groupSimilarFindings, sortBySeverity } from '../plan/findings.ts';
+import { groupSimilarFindings, sortFindingsBySeverity } from '../plan/findings.ts';
 import { formatGuestInterruption, formatGuestHistoryEntry, formatGuestLocation } from './guest-history.ts';
 import { capitalizeSentence } from '../terminal/text-layout.ts';
 import { chooseMachineNoun, formatUpToDateMachines, formatStepName } from '../status/results.ts';
@@ -13,12 +13,12 @@ import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
 
-export type StatusTone = 'good' | 'warn' | 'bad' | 'soft';
+export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
 /** The HTML report shows this text as a coloured tag, as code, or on a line of its own. */
 export interface StyledText {
   readonly text: string;
-  readonly as: StatusTone | 'code' | 'line';
+  readonly as: ReportStatusColour | 'code' | 'line';
 }
 
 export type ReportCell = string | readonly (string | StyledText)[];
@@ -108,7 +108,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
     [{ text: node.result.word, as: getResultTone(node) }],
-    formatPlannedTurn(node),
+    formatPlannedNodeUpdate(node),
     [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
     node.tookMs === undefined ? '–' : formatDuration(node.tookMs),
@@ -133,12 +133,12 @@ function buildNodesSection(report: RunReport): ReportSection {
   };
 }
 
-function getResultTone(node: NodeReport): StatusTone {
+function getResultTone(node: NodeReport): ReportStatusColour {
   if (node.status === 'paused' || node.failed === true || (node.status === 'left' && node.endedAtMs === undefined)) return 'bad';
   return node.status !== 'done' || node.result.remaining.length > 0 ? 'warn' : 'good';
 }
 
-export function formatPlannedTurn({ planned, gets }: Pick<NodeReport, 'planned' | 'gets'>): string {
+export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'planned' | 'gets'>): string {
   if (gets !== undefined) return gets.join(', ');
   if (planned === undefined) return '–';
   const { packages, rebootReasons, rebootBy, guests, guestsGoingDown } = planned;
@@ -249,7 +249,7 @@ function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
 function buildFindingsSection({ findings, warnings }: RunReport): ReportSection {
   const tones = { blocker: 'bad', unknown: 'bad', warning: 'warn', info: 'soft' } as const;
   const rows = [
-    ...groupSimilarFindings(sortBySeverity(findings)).map((group): readonly ReportCell[] => {
+    ...groupSimilarFindings(sortFindingsBySeverity(findings)).map((group): readonly ReportCell[] => {
       const [{ severity, what, seen, next }] = group;
       const found = [what, seen].filter((text) => text !== '').join('; ');
       return [group.map(({ subject }) => subject).join(', '), [{ text: severity, as: tones[severity] }], found, next];
@@ -310,7 +310,7 @@ function buildTimeSection({ shares, lost, beganAtMs, lastAtMs }: RunReport): Rep
 }
 
 /** Lists all steps in the order in which they started. */
-export function buildStepsTable({ nodes, shared, phase }: RunReport): ReportTable {
+export function buildReportStepsTable({ nodes, shared, phase }: RunReport): ReportTable {
   const spans = [...shared, ...nodes.flatMap((node) => node.spans)].sort((a, b) => a.startedAtMs - b.startedAtMs);
   const took = ({ endedAtMs, leftAtMs, tookMs }: StepTimeSpan) =>
     endedAtMs !== undefined ? formatDuration(tookMs) : phase === 'running' && leftAtMs === undefined ? 'running' : 'not done';

@@ -2,11 +2,17 @@
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
-import { formatDoneCounts, formatPauseDetails, formatRunMetadata, formatPauseTitle, formatChangedSettings } from '../status/results.ts';
+import {
+  formatDoneMachineCounts,
+  formatPauseDetails,
+  formatRunMetadata,
+  formatPauseTitle,
+  formatChangedSettings,
+} from '../status/results.ts';
 import type { RunReport } from './run-report.ts';
 import {
   buildReportSections,
-  buildStepsTable,
+  buildReportStepsTable,
   buildUrgentReportSections,
   type ReportCell,
   type ReportSection,
@@ -23,7 +29,7 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
   const parts: readonly Omit<ReportSection, 'id'>[] = [
     ...buildUrgentReportSections(report),
     ...buildReportSections(report),
-    { title: 'Steps', tables: [buildStepsTable(report)] },
+    { title: 'Steps', tables: [buildReportStepsTable(report)] },
   ];
   return [
     ...wrapWithIndent('', `${report.cluster}: ${capitalizeSentence(report.headline)}`, width).map((line) => colourize(colourName, line)),
@@ -46,7 +52,7 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
 function formatTotals({ totals, nodes }: RunReport): string {
   const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, loansOut } = totals;
   return [
-    formatDoneCounts(nodes),
+    formatDoneMachineCounts(nodes),
     ...(packages === 0 ? [] : [`${pluralize(packages, 'package')} installed${security === 0 ? '' : `, ${security} of them security`}`]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(guestsMoved + guestsInterrupted === 0 ? [] : [`${pluralize(guestsMoved, 'guest')} moved, ${guestsInterrupted} interrupted`]),

@@ -9,7 +9,7 @@ import { formatStepName } from '../status/results.ts';
 import type { RunTimeSpans, StepTimeSpan } from './time-spans.ts';
 import { getEvacuatedMemoryBytes, computePercentiles, buildStepDurationStats } from '../estimates/step-durations.ts';
 
-export interface ActivityDuration {
+export interface RunActivityDuration {
   readonly what: string;
   readonly ms: number;
 }
@@ -26,7 +26,7 @@ const interruptedLabel = 'proxroll was not running';
 const checkingLabel = 'checking the cluster';
 
 /** Returns the time spent on each activity, longest first. The times add up to the duration of the run. */
-export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly ActivityDuration[] {
+export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly RunActivityDuration[] {
   const endMs = state.lastAtMs;
   const bounds = [
     state.beganAtMs,

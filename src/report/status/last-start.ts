@@ -29,7 +29,7 @@ export function formatLastStartAttempt({ state, trigger, atMs, findings }: LastS
   return [...wrapText(headline, width), ...lines].join('\n');
 }
 
-export function formatTimerWait(findings: readonly Finding[], remainingMs: number): string {
+export function formatTimerWaitingForBlockers(findings: readonly Finding[], remainingMs: number): string {
   const limit = formatDuration(Math.ceil(remainingMs / 60_000) * 60_000);
   return `waiting up to ${limit} for the following to clear before starting: ${findings.map(({ what }) => what).join('; ')}`;
 }

@@ -4,17 +4,17 @@ import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getTemporaryChangeLabel } from '../../model/run/temporary-change.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { formatStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
-import { estimateEndTimes } from '../estimates/estimates.ts';
+import { formatElapsedAsStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
+import { estimateMachineEndTimes } from '../estimates/estimates.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { truncateToWidth, wrapText } from '../terminal/text-layout.ts';
 import { formatExpectedEnd, computeRunProgress, formatRunProgress, formatCurrentActivity } from './progress.ts';
 import { chooseMachineNoun, getMachineResult, formatStepName } from './results.ts';
-import { getRunColour } from './status.ts';
+import { getRunStatusColour } from './status.ts';
 import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
-export interface LiveFrameSize {
+export interface LiveViewScreenSize {
   readonly columns: number;
   readonly rows: number;
   readonly colour: boolean;
@@ -39,11 +39,11 @@ const maxEventLines = 5;
  * @param events - The run's log lines, newest last.
  * @param earlierRuns - End times are estimated from these runs.
  */
-export function renderLiveFrame(
+export function renderLiveViewFrame(
   state: RunState,
   events: readonly string[],
   nowMs: number,
-  size: LiveFrameSize,
+  size: LiveViewScreenSize,
   earlierRuns: readonly RunState[] = [],
 ): readonly string[] {
   // The last column stays empty, because some terminals wrap a line that is exactly full.
@@ -91,8 +91,8 @@ function formatOverview(
 
 function formatHeader(state: RunState, nowMs: number, width: number, colourize: Colourize): string {
   const isStopped = state.phase !== 'running';
-  const colourName = getRunColour(state);
-  const took = formatStopwatch(getActiveDurationMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
+  const colourName = getRunStatusColour(state);
+  const took = formatElapsedAsStopwatch(getActiveDurationMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
   return colourize(
     colourName,
     truncateToWidth(
@@ -111,7 +111,7 @@ function formatMachineTable(
   maxRows: number,
   earlierRuns: readonly RunState[],
 ): readonly string[] {
-  const ends = estimateEndTimes(state, rows, nowMs, earlierRuns);
+  const ends = estimateMachineEndTimes(state, rows, nowMs, earlierRuns);
   const wide = width >= minWideColumns;
   const title: Cells = {
     node: chooseMachineNoun(rows),
@@ -138,7 +138,8 @@ function buildCells(row: MachineStatusRow, state: RunState, endMs: number | unde
   return {
     node: row.node,
     step: formatStepCell(row, state, nowMs, wide),
-    elapsed: beganAtMs === undefined ? '-' : formatStopwatch(getActiveDurationMs(beganAtMs, row.done?.atMs ?? nowMs, state.pauses)),
+    elapsed:
+      beganAtMs === undefined ? '-' : formatElapsedAsStopwatch(getActiveDurationMs(beganAtMs, row.done?.atMs ?? nowMs, state.pauses)),
     guests: row.guests === 0 ? '-' : `${row.guestsMoved}/${row.guests}`,
     end: endMs === undefined ? '-' : formatTimeOfDay(endMs),
   };
@@ -149,7 +150,7 @@ function formatStepCell(row: MachineStatusRow, state: RunState, nowMs: number, w
   if (row.status !== 'working') return wide && row.status === 'done' ? `${word}, ${what}` : word;
   const kind = row.step === undefined ? 'checking' : formatStepName(row.step.kind);
   return wide && row.stepStartedAtMs !== undefined
-    ? `${kind}, ${formatStopwatch(getActiveDurationMs(row.stepStartedAtMs, nowMs, state.pauses))}`
+    ? `${kind}, ${formatElapsedAsStopwatch(getActiveDurationMs(row.stepStartedAtMs, nowMs, state.pauses))}`
     : kind;
 }
 

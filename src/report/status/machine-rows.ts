@@ -10,8 +10,8 @@ import { buildNodeStepId, type Step } from '../../model/plan/step.ts';
 import {
   isRunOver,
   type GuestMove,
-  type FinishedTurn,
-  type PlannedWave,
+  type FinishedMachineTurn,
+  type PlannedStepGroup,
   type RunState,
   type StepState,
 } from '../../engine/journal/run-state.ts';
@@ -34,7 +34,7 @@ export interface MachineStatusRow {
   readonly beganAtMs?: number;
   /** How long the run worked on this machine, excluding pauses. It is missing until that work has ended. */
   readonly tookMs?: number;
-  readonly done?: FinishedTurn;
+  readonly done?: FinishedMachineTurn;
   readonly guestsMoved: number;
   readonly guests: number;
 }
@@ -77,7 +77,7 @@ function getTurnDurationMs(
   machine: MachinePlan | undefined,
   stepStates: readonly StepState[],
   beganAtMs: number | undefined,
-  { atMs }: FinishedTurn,
+  { atMs }: FinishedMachineTurn,
   { pauses }: RunState,
 ): number | undefined {
   if (beganAtMs === undefined) return undefined;
@@ -94,7 +94,7 @@ type InFlight = Extract<StepState, { status: 'in-flight' }>;
 function getRowStatus(
   state: RunState,
   node: string,
-  done: FinishedTurn | undefined,
+  done: FinishedMachineTurn | undefined,
   current: Step | undefined,
 ): MachineStatusRow['status'] {
   if (done !== undefined) return wasSkippedOrFailed(done) ? 'left' : 'done';
@@ -108,7 +108,7 @@ function getRowStatus(
 /**
  * Checks whether a machine's update failed, or ended without changes because it was on hold, could not be drained or was otherwise blocked.
  */
-export function wasSkippedOrFailed(turn: Omit<FinishedTurn, 'atMs'>): boolean {
+export function wasSkippedOrFailed(turn: Omit<FinishedMachineTurn, 'atMs'>): boolean {
   const { packages, rebooted, failed } = turn;
   if (failed) return true;
   return packages === 0 && !rebooted && listRemainingWork(turn).length > 0;
@@ -136,7 +136,7 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
 }
 
 /** Lists the steps that were finished before the machine's rollback began. */
-function listStepsBeforeRollback({ wave, steps }: PlannedWave, { waves, steps: done }: RunState): readonly Step[] {
+function listStepsBeforeRollback({ wave, steps }: PlannedStepGroup, { waves, steps: done }: RunState): readonly Step[] {
   const turn = waves.find((planned) => planned.wave === wave.replace('undo:', 'turn:'))?.steps ?? [];
   return turn.filter(({ id }) => done.get(id)?.status === 'done' && !steps.some((step) => step.id === id));
 }

@@ -2,10 +2,10 @@
  * Explains for each pause code what happened, what state the cluster is in and how to fix it. Every fix is followed by `proxroll
  * resume`.
  */
-import type { Explanation } from '../../model/run/finding.ts';
+import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 
-export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
+export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanation>> = {
   'check.blocked': {
     means:
       'The checks are repeated before each node, and one of them now fails. For example, a node went offline, a backup started, a disk filled up, or a node was put on hold.',

@@ -8,8 +8,8 @@ import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { traitsByStepKind } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, isMachineStep } from '../../model/plan/step.ts';
 import type { GuestMove, RunState, StepState } from '../../engine/journal/run-state.ts';
-import { formatStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
-import { estimateEndTimes, type EstimatedEndTime } from '../estimates/estimates.ts';
+import { formatElapsedAsStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
+import { estimateMachineEndTimes, type EstimatedEndTime } from '../estimates/estimates.ts';
 import { computeMigrationTotals } from '../run-report/guest-history.ts';
 import { listEvacuationMoves, type MachineStatusRow } from './machine-rows.ts';
 import { getEvacuatedMemoryBytes } from '../estimates/step-durations.ts';
@@ -50,7 +50,7 @@ export function computeRunProgress(
     const aptProgress = status === 'in-flight' ? state.doing?.[step.id] : undefined;
     return aptProgress === undefined ? [] : [{ machine: step.node, ...aptProgress }];
   });
-  const end = last === undefined ? undefined : estimateEndTimes(state, rows, nowMs, earlierRuns).get(last.node);
+  const end = last === undefined ? undefined : estimateMachineEndTimes(state, rows, nowMs, earlierRuns).get(last.node);
   return {
     nodesDone: rows.filter((row) => row.status === 'done').length,
     nodes: rows.length,
@@ -116,7 +116,7 @@ type InFlight = Extract<StepState, { status: 'in-flight' }>;
 /** Describes what the run is doing or waiting for right now, with the elapsed time. */
 export function formatCurrentActivity(state: RunState, nowMs: number): string {
   if (state.phase === 'paused')
-    return `waiting for you (${formatStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
+    return `waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
   const [first] = inFlight;
   if (first === undefined) return 'checking the cluster';
@@ -125,7 +125,7 @@ export function formatCurrentActivity(state: RunState, nowMs: number): string {
   const since = Math.min(...inFlight.map((step) => nowMs - getActiveDurationMs(step.startedAtMs, nowMs, state.pauses)));
   const where = inFlight.map(({ step }) => step.node).join(', ');
   return toSingleLine(
-    `${where}: waiting for ${describeActiveMoves(first, state, nowMs) ?? `${describeAwaitedEvent(first)} (${formatStopwatch(nowMs - since)})`}`,
+    `${where}: waiting for ${describeActiveMoves(first, state, nowMs) ?? `${describeAwaitedEvent(first)} (${formatElapsedAsStopwatch(nowMs - since)})`}`,
   );
 }
 
@@ -143,7 +143,9 @@ function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, paus
       `${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: journalctl -u ${upgradeUnitName(run)}`,
     ];
   const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
-  return [`${step.node}: upgrading, ${part}${action} ${name} (${formatStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`];
+  return [
+    `${step.node}: upgrading, ${part}${action} ${name} (${formatElapsedAsStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`,
+  ];
 }
 
 function describeAwaitedEvent({ step }: InFlight): string {
@@ -160,5 +162,5 @@ function describeActiveMoves({ step }: InFlight, state: RunState, nowMs: number)
 
 function describeActiveMove({ how, title, to, startedAtMs }: GuestMove, { pauses }: RunState, nowMs: number): string {
   const towards = how === 'shutdown' ? 'to shut down' : how === 'start' ? 'to start' : `to reach ${to}`;
-  return `${title} ${towards} (${formatStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`;
+  return `${title} ${towards} (${formatElapsedAsStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`;
 }

@@ -4,12 +4,12 @@
 import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
-import { describePauseWaitsFor, getPauseTraits } from '../../model/run/pause.ts';
+import { describeWhatPauseWaitsFor, getPauseTraits } from '../../model/run/pause.ts';
 import { listRemainingWork } from '../../model/run/event.ts';
 import { isUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatActiveDuration } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getShortStepKind } from '../../model/plan/step.ts';
-import { isRunOver, type FinishedTurn, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
+import { isRunOver, type FinishedMachineTurn, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, wasSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
@@ -33,7 +33,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
 }
 
 /** Returns the result of a machine that the run has finished working on. */
-export function getFinalMachineResult(done: Omit<FinishedTurn, 'atMs'>, state: RunState): MachineResult {
+export function getFinalMachineResult(done: Omit<FinishedMachineTurn, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingWork(done);
   if (wasSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
   return { word: 'done', what: describeAppliedChanges(done, state), remaining };
@@ -50,7 +50,7 @@ export function formatRemainingWork(remaining: readonly string[]): string {
 }
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
-function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<FinishedTurn, 'atMs'>, { steps, plan }: RunState): string {
+function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<FinishedMachineTurn, 'atMs'>, { steps, plan }: RunState): string {
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
@@ -108,7 +108,7 @@ export function formatMachineCounts(machines: readonly StagedMachine[]): string 
 }
 
 /** Formats a phrase such as `1 of 3 nodes and 0 of 2 guests done`. */
-export function formatDoneCounts(rows: readonly (StagedMachine & Pick<MachineStatusRow, 'status'>)[]): string {
+export function formatDoneMachineCounts(rows: readonly (StagedMachine & Pick<MachineStatusRow, 'status'>)[]): string {
   const nouns = [...new Set(rows.map((row) => getStageWording(row)[0]))];
   const parts = nouns.map((noun) => {
     const all = rows.filter((row) => getStageWording(row)[0] === noun);
@@ -135,11 +135,11 @@ export function formatRunOutcome(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
     case 'running':
-      return rows.length === 0 ? 'checking the cluster' : formatDoneCounts(rows);
+      return rows.length === 0 ? 'checking the cluster' : formatDoneMachineCounts(rows);
     case 'paused':
       return `paused: ${state.paused?.what ?? 'unknown reason'}`;
     case 'abandoned':
-      return `cancelled${rows.length === 0 ? '' : `, ${formatDoneCounts(rows)}`}`;
+      return `cancelled${rows.length === 0 ? '' : `, ${formatDoneMachineCounts(rows)}`}`;
     case 'finished': {
       const failed = rows.flatMap(({ done }) => (done?.failed === true ? [done.node] : []));
       const failures =
@@ -224,7 +224,7 @@ export function formatStepName(kind: string): string {
 }
 
 export function formatPauseTitle({ code }: RecordedPause): string {
-  return describePauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run is waiting for ${describePauseWaitsFor(code)}`;
+  return describeWhatPauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run is waiting for ${describeWhatPauseWaitsFor(code)}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Formats the status of a run for `proxroll status`, for the end of `proxroll run`, and for systemd. */
-import { isIncomplete } from '../../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -45,10 +45,12 @@ export function formatRunStatus(
   const skipped = (state.plan?.left ?? []).filter((skipped) => !isUpToDate(skipped));
   const nameWidth =
     Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
-  const headline = earlierRuns === 'lost' ? formatInterruptedHeadline(state) : formatRunHeadline(state, nowMs);
+  const headline = earlierRuns === 'lost' ? formatInterruptedRunHeadline(state) : formatRunHeadline(state, nowMs);
   const resumeNote = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
   return [
-    ...wrapWithIndent('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) => colourize(getRunColour(state), line)),
+    ...wrapWithIndent('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) =>
+      colourize(getRunStatusColour(state), line),
+    ),
     ...wrapWithIndent('  ', `${formatRunMetadata(state)}${resumeNote}`, width),
     ...(earlierRuns === 'lost' || state.phase !== 'running' || rows.length === 0
       ? []
@@ -78,7 +80,7 @@ export function formatRunStatus(
 }
 
 /** Formats the headline of a run that is marked as running although no process is executing it. */
-export function formatInterruptedHeadline({ lastAtMs }: RunState): string {
+export function formatInterruptedRunHeadline({ lastAtMs }: RunState): string {
   return `interrupted after ${formatDateTime(lastAtMs)}`;
 }
 
@@ -106,8 +108,8 @@ function formatClosingNotes(state: RunState, width: number): readonly string[] {
   return texts.length === 0 ? [] : ['', ...texts.flatMap((text) => wrapWithIndent('', text, width))];
 }
 
-export function getRunColour(state: RunState): TerminalColour {
-  if (state.phase === 'finished') return isIncomplete(state) ? 'red' : 'green';
+export function getRunStatusColour(state: RunState): TerminalColour {
+  if (state.phase === 'finished') return hasRunFailuresOrHealthProblems(state) ? 'red' : 'green';
   return state.phase === 'paused' ? 'red' : 'bold';
 }
 

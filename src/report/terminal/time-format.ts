@@ -24,7 +24,7 @@ export function formatTimeWithSeconds(ms: number): string {
 }
 
 /** Formats an elapsed time as `2:03` or `1:02:03`, so that its width does not change every second. */
-export function formatStopwatch(ms: number): string {
+export function formatElapsedAsStopwatch(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
   const minutes = Math.floor(seconds / 60);
   if (minutes < 60) return `${minutes}:${padTwoDigits(seconds % 60)}`;

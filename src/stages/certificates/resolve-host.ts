@@ -9,9 +9,11 @@ import type { Host } from '../../ports/shell.ts';
 import { CertificateTargetError } from './targets/target.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 
-export type HostLookupContext = Pick<Runtime, 'ports' | 'config'> & { readonly cluster: Pick<ClusterState, 'nodes' | 'ownNode'> };
+export type CertificateHostLookupContext = Pick<Runtime, 'ports' | 'config'> & {
+  readonly cluster: Pick<ClusterState, 'nodes' | 'ownNode'>;
+};
 
-export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<HostLookupContext, 'ports' | 'cluster'>): HostShell {
+export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<CertificateHostLookupContext, 'ports' | 'cluster'>): HostShell {
   return { shell, host: { name: cluster.ownNode, own: true } };
 }
 
@@ -21,7 +23,7 @@ export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<HostLookupCo
  * @throws CertificateTargetError if there is no such host.
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function resolveCertificateHost(reference: MachineReference, lookup: HostLookupContext): Promise<Host> {
+export async function resolveCertificateHost(reference: MachineReference, lookup: CertificateHostLookupContext): Promise<Host> {
   const { config, cluster } = lookup;
   const getNodeHost = (name: string) => buildNodeHost(cluster.nodes.find((node) => node.name === name) ?? { name }, cluster.ownNode);
   if (typeof reference === 'string' && cluster.nodes.some(({ name }) => name === reference)) return getNodeHost(reference);

@@ -1,7 +1,7 @@
 /** Finds the server that uses a certificate, and reads which certificate it actually serves to clients. */
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
-import { getProbeHostname, parseCertificateChain, type Certificate } from './x509.ts';
+import { wildcardToProbeHostname, parseCertificateChain, type Certificate } from './x509.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { NetworkProbeError, type NetworkProbe } from '../../ports/net.ts';
 import type { Runtime } from '../../engine/runtime.ts';
@@ -48,7 +48,7 @@ export async function fetchServedCertificates(
     names.map(async (name): Promise<ServedCertificate> => {
       try {
         const [certificate] =
-          parseCertificateChain(await net.fetchCertificateChain(getProbeHostname(name), server, handshakeTimeoutMs)) ?? [];
+          parseCertificateChain(await net.fetchCertificateChain(wildcardToProbeHostname(name), server, handshakeTimeoutMs)) ?? [];
         return certificate === undefined ? { name, why: 'the server did not send a valid certificate' } : { name, certificate };
       } catch (error) {
         if (!(error instanceof NetworkProbeError)) throw error;

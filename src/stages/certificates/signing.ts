@@ -1,7 +1,7 @@
 /** Finds the configured certificate authority (CA) and has it sign requests on its own machine. */
 import {
   CommandFailedError,
-  runOrThrow,
+  runCommandOrThrow,
   readOnlyCommand,
   UnparsableOutputError,
   commandTimeoutsMs,
@@ -15,13 +15,13 @@ import {
 } from './clients/certificate-authority.ts';
 import type { CertificateAuthorityConfig } from '../../config/sections/certificates.ts';
 import { ShellError, type Argv } from '../../ports/shell.ts';
-import { resolveCertificateHost, getOwnNodeShell, type HostLookupContext } from './resolve-host.ts';
+import { resolveCertificateHost, getOwnNodeShell, type CertificateHostLookupContext } from './resolve-host.ts';
 import { CertificateTargetError } from './targets/target.ts';
 
 export async function signWithConfiguredCa(
   settings: CertificateAuthorityConfig,
   request: string,
-  lookup: HostLookupContext,
+  lookup: CertificateHostLookupContext,
 ): Promise<IssuedCertificate> {
   const { hostShell, authority } = await resolveCa(settings, lookup);
   return signCertificateRequest(hostShell, authority, request, settings.days);
@@ -30,7 +30,7 @@ export async function signWithConfiguredCa(
 /** Returns the CA certificate that clients trust, or `undefined` if the CA cannot be reached. Many CAs are only switched on for signing. */
 export async function readCaCertificateIfReachable(
   settings: CertificateAuthorityConfig,
-  lookup: HostLookupContext,
+  lookup: CertificateHostLookupContext,
 ): Promise<string | undefined> {
   try {
     const { hostShell, authority } = await resolveCa(settings, lookup);
@@ -49,7 +49,7 @@ export async function readCaCertificateIfReachable(
 
 async function resolveCa(
   settings: CertificateAuthorityConfig,
-  lookup: HostLookupContext,
+  lookup: CertificateHostLookupContext,
 ): Promise<{ readonly hostShell: HostShell; readonly authority: CertificateAuthority }> {
   const { on: reference, user, certificate, key, provisioner, password_file: passwordFile, command, root = '' } = settings;
   if (reference === undefined) {
@@ -59,7 +59,7 @@ async function resolveCa(
       authority: {
         kind: 'command',
         command: command as unknown as Argv,
-        root: await runOrThrow(localShell, readOnlyCommand(commandTimeoutsMs.file, 'cat', root)),
+        root: await runCommandOrThrow(localShell, readOnlyCommand(commandTimeoutsMs.file, 'cat', root)),
       },
     };
   }

@@ -2,7 +2,14 @@
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
-import { parseCertificateChain, formatIsoDay, findIssuerChain, findUnconfiguredNames, getRenewalReason, type Certificate } from './x509.ts';
+import {
+  parseCertificateChain,
+  formatIsoDay,
+  findIssuerChain,
+  findUnconfiguredCertificateNames,
+  getCertificateRenewalReason,
+  type Certificate,
+} from './x509.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import { certificateNotDueReason, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -101,7 +108,7 @@ function planCertificate(
     };
   const earliestIssuer = [...(issuers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
   const renewalReason =
-    getRenewalReason(installed, settings.names, nowMs) ??
+    getCertificateRenewalReason(installed, settings.names, nowMs) ??
     (earliestIssuer !== undefined && earliestIssuer.validUntilMs <= nowMs
       ? `its issuer ${earliestIssuer.subject} has expired`
       : undefined) ??
@@ -128,7 +135,7 @@ function planCertificate(
     };
   const mismatches = installed === undefined ? [] : listServedCertificateMismatches(served, installed.fingerprint);
   // Clients may rely on the extra names, so only the administrator may drop them.
-  const unwanted = findUnconfiguredNames(installed?.names ?? [], settings.names);
+  const unwanted = findUnconfiguredCertificateNames(installed?.names ?? [], settings.names);
   if (unwanted.length > 0)
     return {
       why: `the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`,

@@ -62,7 +62,7 @@ export function certificateNameCovers(wanted: string, name: string): boolean {
   return wanted === name || (wanted.startsWith('*.') && name.slice(name.indexOf('.')) === wanted.slice(1));
 }
 
-export function findUnconfiguredNames(names: readonly string[], wanted: readonly string[]): readonly string[] {
+export function findUnconfiguredCertificateNames(names: readonly string[], wanted: readonly string[]): readonly string[] {
   const configured = parseSubjectAltNames(wanted.join(', '));
   return names.filter((name) => !configured.some((configuredName) => certificateNameCovers(configuredName, name)));
 }
@@ -87,7 +87,7 @@ export function findSigningRequestProblems(
   { subject, names, otherExtensions: others }: SigningRequest,
   wanted: readonly string[],
 ): readonly string[] {
-  const unwanted = findUnconfiguredNames(names, wanted);
+  const unwanted = findUnconfiguredCertificateNames(names, wanted);
   return [
     ...(subject === buildCertificateSubject(wanted) ? [] : [`the request's subject is ${subject === '' ? 'missing' : subject}`]),
     ...(unwanted.length === 0 ? [] : [`the request includes ${unwanted.join(', ')}, which the configuration does not list`]),
@@ -96,13 +96,13 @@ export function findSigningRequestProblems(
 }
 
 /** Returns the hostname with which to test a name. A wildcard is tested with an arbitrary name that it covers. */
-export function getProbeHostname(name: string): string {
+export function wildcardToProbeHostname(name: string): string {
   return name.replace(/^\*/, 'proxroll');
 }
 
 export function isCertificateValidForName({ pem }: Certificate, name: string): boolean {
   const x509 = new X509Certificate(pem);
-  return (isIP(name) === 0 ? x509.checkHost(getProbeHostname(name)) : x509.checkIP(name)) !== undefined;
+  return (isIP(name) === 0 ? x509.checkHost(wildcardToProbeHostname(name)) : x509.checkIP(name)) !== undefined;
 }
 
 export interface IssuedCertificateWithKey {
@@ -133,7 +133,7 @@ export function findCertificateProblems(
   const roots = parseCertificateChain(root);
   const x509 = new X509Certificate(leaf.pem);
   const missing = names.filter((name) => !isCertificateValidForName(leaf, name));
-  const unwanted = findUnconfiguredNames(leaf.names, names);
+  const unwanted = findUnconfiguredCertificateNames(leaf.names, names);
   const issuers = roots === undefined ? undefined : findIssuerChain(certificate, roots);
   const expired = issuers?.find(({ validUntilMs: untilMs }) => untilMs <= nowMs);
   return [
@@ -207,7 +207,11 @@ export function findKeyPairProblem(key: string, certificate: string): string | u
 
 const dayMs = 86_400_000;
 
-export function getRenewalReason(installed: Certificate | undefined, names: readonly string[], nowMs: number): string | undefined {
+export function getCertificateRenewalReason(
+  installed: Certificate | undefined,
+  names: readonly string[],
+  nowMs: number,
+): string | undefined {
   if (installed === undefined) return 'none is installed yet';
   const missing = names.filter((name) => !isCertificateValidForName(installed, name));
   if (missing.length > 0) return `the certificate is not valid for ${missing.join(', ')}`;

@@ -1,18 +1,18 @@
 /** Removes packages that are no longer needed. The removal is simulated first and then done by name, so that nothing else is removed. */
 import { removalSimulationQuery, unusedPackagesQuery } from '../../clients/apt/simulation.ts';
 import { aptAutocleanCommand, aptRemoveArgv } from '../../clients/apt/apt-get.ts';
-import { CommandFailedError, runOrThrow, type HostShell } from '../../clients/core/command.ts';
+import { CommandFailedError, runCommandOrThrow, type HostShell } from '../../clients/core/command.ts';
 import {
   wasDpkgBusyDuringAudit,
-  listAuditedPackages,
+  listPackagesInDpkgAudit,
   formatDpkgAudit,
   dpkgAuditQuery,
   installedPackagesQuery,
-  owningPackagesQuery,
+  packagesOwningFilesQuery,
 } from '../../clients/apt/dpkg.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
-import { buildKernelFacts, readKernels, listSelectedKernels } from '../../clients/linux/kernel.ts';
-import { runningProgramsQuery } from '../../clients/linux/processes.ts';
+import { buildKernelFacts, runKernelQueries, listAdminSelectedKernels } from '../../clients/linux/kernel.ts';
+import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
 import { runQuery, runQueries } from '../../clients/core/query.ts';
 import { cleanupUnitName } from '../../clients/linux/unit-names.ts';
 import { unattendedUpgradesProgram } from '../../clients/apt/unattended-upgrades.ts';
@@ -24,8 +24,14 @@ import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure } from './apt-outcome.ts';
-import { isKernelPackage, planCleanUp, removesExactly, type KernelInventory, type KernelRetentionInput } from './kernel-retention.ts';
-import { removeSystemdJob, readSystemdJobState, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
+import {
+  isKernelPackage,
+  planPackageCleanUp,
+  removesOnlyGivenPackages,
+  type KernelInventory,
+  type KernelRetentionInput,
+} from './kernel-retention.ts';
+import { removeSystemdJob, readSystemdJobState, buildPackageLockRetryResult, startSystemdJob } from './systemd-job.ts';
 
 /**
  * The packages to remove and to keep. The selection is journaled before the removal starts, and does not grow if other packages become
@@ -52,9 +58,9 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
         ? { removes: [], keeps: [] }
         : await selectUnneededPackages(shell, hostKind, what, step.kernelBefore);
     if (context.runtime.config.unattended_upgrades === 'leave') return unneeded;
-    const unwanted = await runQuery(shell, owningPackagesQuery([unattendedUpgradesProgram]));
+    const unwanted = await runQuery(shell, packagesOwningFilesQuery([unattendedUpgradesProgram]));
     const all = [...unneeded.removes, ...unwanted];
-    if (unwanted.length === 0 || removesExactly(await runQuery(shell, removalSimulationQuery(all)), all))
+    if (unwanted.length === 0 || removesOnlyGivenPackages(await runQuery(shell, removalSimulationQuery(all)), all))
       return { ...unneeded, removes: all };
     return { ...unneeded, keeps: [...unneeded.keeps, ...unwanted] };
   },
@@ -82,7 +88,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
         );
         await removeSystemdJob(shell, unit, 'failed');
         if (isDone) return verifyPackagesRemoved(node, removes, keeps, hostKind, context);
-        if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', node, state.failure.by);
+        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', node, state.failure.by);
         throw buildCleanUpPause(node, state.cause, hostKind);
       }
       case 'succeeded':
@@ -107,7 +113,7 @@ async function selectUnneededPackages(
   const { removals } = await runQuery(shell, unusedPackagesQuery());
   const kernels = removals.some(isKernelPackage) ? await readInventory(shell, hostKind) : undefined;
   const packagesInUse = scope === 'kernels' ? [] : await listPackagesInUse(shell);
-  const { removes, keeps } = await planCleanUp(
+  const { removes, keeps } = await planPackageCleanUp(
     removals,
     { scope, kernels, kernelBefore, packagesInUse },
     { autoremove: (kept) => runQuery(shell, unusedPackagesQuery(kept)), remove: (names) => runQuery(shell, removalSimulationQuery(names)) },
@@ -117,15 +123,15 @@ async function selectUnneededPackages(
 
 /** Returns `undefined` if a kernel fact is unknown, as in a container, which has no kernel of its own. */
 async function readInventory(shell: HostShell, hostKind: CleanUpHostKind): Promise<KernelInventory | undefined> {
-  const readings = await readKernels(shell, hostKind);
-  const [facts, selected] = [buildKernelFacts(readings), listSelectedKernels(readings)];
+  const readings = await runKernelQueries(shell, hostKind);
+  const [facts, selected] = [buildKernelFacts(readings), listAdminSelectedKernels(readings)];
   return facts.known && selected.known ? { ...facts.value, selected: selected.value } : undefined;
 }
 
 /** Runs `apt-get autoclean`. A failure, such as a locked apt or a full disk, is only a warning, because a later run can clean the cache. */
 async function cleanAptCache(node: string, context: RunContext): Promise<void> {
   try {
-    await runOrThrow(getHostShell(context, node), aptAutocleanCommand());
+    await runCommandOrThrow(getHostShell(context, node), aptAutocleanCommand());
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
     await context.record({ type: 'warned', subject: node, what: `could not clean apt's download cache: ${error.message}`, next: '' });
@@ -147,7 +153,7 @@ async function verifyPackagesRemoved(
   if (removes.length > 0 && wasDpkgBusyDuringAudit(audit.value))
     return {
       yes: false,
-      seen: `dpkg on ${node} is locked by another process that is working on ${listAuditedPackages(audit.value).join(', ')}`,
+      seen: `dpkg on ${node} is locked by another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
     };
   if (removes.length > 0 && audit.value !== '') throw buildCleanUpPause(node, formatDpkgAudit(audit.value), hostKind);
   const kept = keeps.length === 0 ? [] : [`kept ${keeps.join(', ')}`];
@@ -172,12 +178,12 @@ function buildCleanUpPause(node: string, seen: string, hostKind: CleanUpHostKind
 
 /** Lists the packages that own a running program or service. apt cannot know what a hand-written systemd unit depends on. */
 async function listPackagesInUse(shell: HostShell): Promise<readonly string[]> {
-  const { programs, services } = await runQueries(shell, { programs: runningProgramsQuery, services: runningServicesQuery });
+  const { programs, services } = await runQueries(shell, { programs: runningExecutablesQuery, services: runningServicesQuery });
   const files = unwrapOrThrow(programs).flatMap((path) => (path.startsWith('/usr/') ? [path, path.slice('/usr'.length)] : [path]));
   const units = unwrapOrThrow(services).map((name) => name.replace(/@.*(?=\.)/s, '@'));
   return runQuery(
     shell,
-    owningPackagesQuery([
+    packagesOwningFilesQuery([
       ...files,
       ...units.flatMap((name) => [`*/systemd/system/${name}`, `/etc/init.d/${name.replace(/\.service$/, '')}`]),
     ]),

@@ -4,7 +4,7 @@
  */
 import { dpkgConfigureArgv } from '../../clients/apt/apt-get.ts';
 import { listPackagesNeedingReinstall, listHalfInstalledPackages } from '../../clients/apt/dpkg.ts';
-import { repairUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeRepairUnitName } from '../../clients/linux/unit-names.ts';
 import type { Config } from '../../config/schema.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
@@ -14,9 +14,9 @@ import {
   removeSystemdJob,
   readSystemdJobState,
   saveAptJobLog,
-  retryAfterPackageLock,
+  buildPackageLockRetryResult,
   startSystemdJob,
-  jobStillRunningResult,
+  buildJobStillRunningResult,
 } from './systemd-job.ts';
 
 /**
@@ -41,7 +41,7 @@ export function listPackagesToReinstall(audit: string, { changes }: PackageSet):
 }
 
 export async function startDpkgRepair(node: string, context: RunContext): Promise<void> {
-  await startSystemdJob(getHostShell(context, node), repairUnitName(context.state().run), dpkgConfigureArgv());
+  await startSystemdJob(getHostShell(context, node), upgradeRepairUnitName(context.state().run), dpkgConfigureArgv());
 }
 
 /**
@@ -50,20 +50,20 @@ export async function startDpkgRepair(node: string, context: RunContext): Promis
  */
 export async function checkDpkgRepair(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
   const shell = getHostShell(context, node);
-  const unit = repairUnitName(context.state().run);
+  const unit = upgradeRepairUnitName(context.state().run);
   const state = await readSystemdJobState(shell, unit);
   if (state.kind === 'absent') return 'none';
-  if (state.kind === 'working') return jobStillRunningResult(unit, node);
+  if (state.kind === 'working') return buildJobStillRunningResult(unit, node);
   await saveAptJobLog(node, unit, context, 'repair');
   if (state.kind === 'succeeded' || state.failure.kind !== 'locked') return 'over';
   await removeSystemdJob(shell, unit, 'failed');
-  return retryAfterPackageLock('dpkg', node, state.failure.by);
+  return buildPackageLockRetryResult('dpkg', node, state.failure.by);
 }
 
 /** Removes the finished unit once the upgrade continues or ends, so that the next interruption gets its own repair. */
 export async function removeDpkgRepairUnit(node: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
-  const unit = repairUnitName(context.state().run);
+  const unit = upgradeRepairUnitName(context.state().run);
   const { kind } = await readSystemdJobState(shell, unit);
   if (kind === 'succeeded' || kind === 'failed') await removeSystemdJob(shell, unit, kind);
 }

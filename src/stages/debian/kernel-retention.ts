@@ -21,20 +21,24 @@ export interface KernelRetentionInput {
 }
 
 /** Simulates removals with apt, without changing anything. */
-export interface RemovalSimulator {
+export interface AptRemovalSimulator {
   /** Simulates `apt-get autoremove` as if these packages were needed. */
   autoremove(kept: readonly string[]): Promise<PackageSet>;
   remove(names: readonly string[]): Promise<PackageSet>;
 }
 
-export interface CleanUpPlan {
+export interface PackageCleanUpPlan {
   readonly removes: readonly string[];
   /** apt would have removed these packages too, but they are protected. */
   readonly keeps: readonly string[];
 }
 
 /** @param unused The packages that `apt-get autoremove` would remove. */
-export async function planCleanUp(unused: readonly string[], input: KernelRetentionInput, apt: RemovalSimulator): Promise<CleanUpPlan> {
+export async function planPackageCleanUp(
+  unused: readonly string[],
+  input: KernelRetentionInput,
+  apt: AptRemovalSimulator,
+): Promise<PackageCleanUpPlan> {
   const candidates = input.scope === 'kernels' ? unused.filter(isKernelPackage) : unused;
   const allBut = (names: readonly string[]) => candidates.filter((name) => !names.includes(name));
   let removes = candidates;
@@ -47,12 +51,12 @@ export async function planCleanUp(unused: readonly string[], input: KernelRetent
     const { removals } = await apt.autoremove(allBut(allowed));
     removes = allowed.filter((name) => removals.includes(name));
   }
-  if (removes.length > 0 && !removesExactly(await apt.remove(removes), removes)) return { removes: [], keeps: candidates };
+  if (removes.length > 0 && !removesOnlyGivenPackages(await apt.remove(removes), removes)) return { removes: [], keeps: candidates };
   return { removes, keeps: allBut(removes) };
 }
 
 /** Returns whether apt would remove exactly these packages and change nothing else. */
-export function removesExactly({ changes, removals }: PackageSet, names: readonly string[]): boolean {
+export function removesOnlyGivenPackages({ changes, removals }: PackageSet, names: readonly string[]): boolean {
   return changes.length === 0 && removals.length === names.length && removals.every((name) => names.includes(name));
 }
 

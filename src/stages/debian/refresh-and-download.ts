@@ -1,22 +1,22 @@
 /** Refreshes the package lists and downloads packages. Both are safe to repeat, and install nothing. */
 import { distUpgradeArgv, aptUpdateArgv } from '../../clients/apt/apt-get.ts';
-import { downloadUnitName, refreshUnitName } from '../../clients/linux/unit-names.ts';
+import { downloadUnitName, packageListRefreshUnitName } from '../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode } from '../../model/run/pause.ts';
 import type { FetchStep, Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
-import { removeSystemdJob, pollSystemdJob, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
+import { removeSystemdJob, pollSystemdJob, buildPackageLockRetryResult, startSystemdJob } from './systemd-job.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */
 type JobSuccessCallback<S> = (step: S, context: RunContext) => void;
 
 export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: JobSuccessCallback<S>): StepHandler<S> => ({
   run: ({ node }, _remembered, context) =>
-    startSystemdJob(getHostShell(context, node), refreshUnitName(context.state().run), aptUpdateArgv()),
+    startSystemdJob(getHostShell(context, node), packageListRefreshUnitName(context.state().run), aptUpdateArgv()),
   probe: (step, _remembered, context) =>
     checkRepeatableJob(
       step.node,
-      refreshUnitName(context.state().run),
+      packageListRefreshUnitName(context.state().run),
       context,
       'refresh.failed',
       `apt-get update failed on ${step.node}`,
@@ -77,7 +77,7 @@ async function checkRepeatableJob(
     case 'failed': {
       await removeSystemdJob(shell, unit, 'failed');
       const { failure } = state;
-      if (failure.kind === 'locked') return retryAfterPackageLock('apt', node, failure.by);
+      if (failure.kind === 'locked') return buildPackageLockRetryResult('apt', node, failure.by);
       const next =
         failure.kind === 'unauthorised'
           ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node}`

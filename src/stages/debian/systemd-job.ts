@@ -3,7 +3,7 @@ import { classifyAptFailure, aptUpgradeEnvironment, type AptFailure } from '../.
 import { reportBootWarnings } from './apt-outcome.ts';
 import { aptStatusQuery } from './clients/apt-status.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { wasDpkgKilled } from '../../clients/apt/failure-causes.ts';
 import { runQuery, runQueries, type Query } from '../../clients/core/query.ts';
 import {
@@ -15,11 +15,16 @@ import {
   unitLogQuery,
   unitStateQuery,
   newUnitLogLinesQuery,
-  type UnitState,
+  type SystemdUnitState,
 } from '../../clients/linux/systemd.ts';
 import type { AptProgress } from '../../model/run/progress.ts';
 import type { Argv } from '../../ports/shell.ts';
-import { watchForCompletion, consumeCompletion, stopWatchingCompletion, type CompletionWaitResult } from '../../engine/steps/waiting.ts';
+import {
+  watchRemoteWork,
+  consumeRemoteWorkCompletion,
+  stopWatchingRemoteWork,
+  type RemoteWorkWaitResult,
+} from '../../engine/steps/waiting.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { isTransientError, unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
@@ -54,11 +59,11 @@ export async function readSystemdJobState(shell: HostShell, unit: string): Promi
   return toJobState(await runQuery(shell, unitStateQuery(unit)), shell, unit);
 }
 
-async function toJobState(state: UnitState, shell: HostShell, unit: string): Promise<SystemdJobState> {
+async function toJobState(state: SystemdUnitState, shell: HostShell, unit: string): Promise<SystemdJobState> {
   if (state.kind !== 'failed') return state;
   const log = getLogSinceLastStart(await runQuery(shell, unitLogQuery(unit, maxJobLogLines)), unit);
   const killed = /^(signal|core-dump|oom-kill|watchdog)$/.test(state.result) || wasDpkgKilled(log);
-  return { kind: 'failed', log, cause: findFailureCause(log), failure: classifyAptFailure({ stdout: log, stderr: '' }), killed };
+  return { kind: 'failed', log, cause: findFailureCauseInLog(log), failure: classifyAptFailure({ stdout: log, stderr: '' }), killed };
 }
 
 async function readStateAndReportProgress(
@@ -66,7 +71,7 @@ async function readStateAndReportProgress(
   unit: string,
   context: RunContext,
   onProgress: AptProgressListener,
-): Promise<UnitState> {
+): Promise<SystemdUnitState> {
   const part = buildNextLogQuery(shell, unit, context);
   const queries = { state: unitStateQuery(unit), doing: aptStatusQuery };
   const {
@@ -97,8 +102,8 @@ export async function pollSystemdJob(
     ? readSystemdJobState(shell, unit)
     : toJobState(await readStateAndReportProgress(shell, unit, context, onProgress), shell, unit));
   const { name, through, ssh } = shell.host;
-  if (state.kind !== 'working') stopWatchingCompletion(name, unit, context);
-  else if (through === undefined && ssh === undefined) watchForCompletion(name, unit, () => waitForUnitEnd(shell, unit), context);
+  if (state.kind !== 'working') stopWatchingRemoteWork(name, unit, context);
+  else if (through === undefined && ssh === undefined) watchRemoteWork(name, unit, () => waitForUnitEnd(shell, unit), context);
   return state;
 }
 
@@ -107,10 +112,10 @@ export async function pollSystemdJob(
  * first call after the report returns true.
  */
 export function hasSystemdJobJustEnded({ host }: HostShell, unit: string, context: RunContext): boolean {
-  return consumeCompletion(host.name, unit, context);
+  return consumeRemoteWorkCompletion(host.name, unit, context);
 }
 
-async function waitForUnitEnd(shell: HostShell, unit: string): Promise<CompletionWaitResult> {
+async function waitForUnitEnd(shell: HostShell, unit: string): Promise<RemoteWorkWaitResult> {
   try {
     const result = await runQuery(shell, waitForUnitQuery(unit));
     return result === 'ended' ? 'ended' : result === 'at-work' ? 'not-yet' : 'cannot';
@@ -124,11 +129,11 @@ async function waitForUnitEnd(shell: HostShell, unit: string): Promise<Completio
  * Asks for the job to be started again in a minute. apt waits for dpkg's lock but fails at once on any other lock, so an immediate retry
  * would fail too.
  */
-export function retryAfterPackageLock(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
-  return { ...waitingForPackageLock(tool, node, by), again: true, afterMs: 60_000 };
+export function buildPackageLockRetryResult(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
+  return { ...buildPackageLockWaitResult(tool, node, by), again: true, afterMs: 60_000 };
 }
 
-export function waitingForPackageLock(tool: 'apt' | 'dpkg', node: string, by: string): Extract<StepProbeResult, { yes: false }> {
+export function buildPackageLockWaitResult(tool: 'apt' | 'dpkg', node: string, by: string): Extract<StepProbeResult, { yes: false }> {
   return {
     yes: false,
     seen: `${tool} on ${node} is locked by ${by}`,
@@ -137,7 +142,7 @@ export function waitingForPackageLock(tool: 'apt' | 'dpkg', node: string, by: st
 }
 
 /** @param detail What the job seems to be waiting for, if that is known. */
-export function jobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
+export function buildJobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
   return {
     yes: false,
     seen: detail ?? `${unit} is still running on ${node}`,

@@ -6,11 +6,11 @@ import { findFailedAptHook } from './clients/apt-warnings.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import {
   wasDpkgBusyDuringAudit,
-  listAuditedPackages,
+  listPackagesInDpkgAudit,
   formatDpkgAudit,
   dpkgAuditQuery,
   installedPackagesQuery,
-  keptConffilesQuery,
+  unmergedConffilesQuery,
   formatDpkgRepairCommands,
   listHalfInstalledPackages,
   type InstalledVersions,
@@ -49,10 +49,10 @@ import {
   hasSystemdJobJustEnded,
   readSystemdJobState,
   saveAptJobLog,
-  waitingForPackageLock,
-  retryAfterPackageLock,
+  buildPackageLockWaitResult,
+  buildPackageLockRetryResult,
   startSystemdJob,
-  jobStillRunningResult,
+  buildJobStillRunningResult,
   type SystemdJobState,
 } from './systemd-job.ts';
 
@@ -85,7 +85,7 @@ export const createAptUpgradeHandler = (
 ): UpgradeHandler & Required<Pick<UpgradeHandler, 'remember'>> => ({
   remember: async (step, context) => {
     const { node, wholeBefore } = step;
-    const queries = { kept: keptConffilesQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) };
+    const queries = { kept: unmergedConffilesQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) };
     const [{ kept, hold }, now] = await Promise.all([runQueries(getHostShell(context, node), queries), readPreUpgradeState(step, context)]);
     assertMachineNotOnHold(node, hold, context);
     const { audit } = preUpgradeStateCache.put(step.id, now, context);
@@ -155,7 +155,7 @@ export const createAptUpgradeHandler = (
     );
     switch (state.kind) {
       case 'working':
-        return jobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
+        return buildJobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
       case 'absent': {
         // The job never started or the node has rebooted since, so the installed versions decide.
         const repair = await checkDpkgRepair(step.node, context);
@@ -180,7 +180,7 @@ export const createAptUpgradeHandler = (
           return found;
         }
         await removeSystemdJob(shell, unit, 'failed');
-        if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, state.failure.by);
+        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, state.failure.by);
         if (state.killed && remembered.whole && context.runtime.config.repair_dpkg !== 'never')
           return {
             yes: false,
@@ -261,12 +261,16 @@ async function verifyUpgrade(
   const { audit, installed, kept } = await runQueries(getHostShell(context, node), {
     audit: dpkgAuditQuery,
     installed: installedPackagesQuery,
-    kept: keptConffilesQuery,
+    kept: unmergedConffilesQuery,
   });
   if (!audit.known) return { yes: false, seen: audit.why };
   if (!installed.known) return { yes: false, seen: installed.why };
   if (wasDpkgBusyDuringAudit(audit.value))
-    return waitingForPackageLock('dpkg', node, `another process that is working on ${listAuditedPackages(audit.value).join(', ')}`);
+    return buildPackageLockWaitResult(
+      'dpkg',
+      node,
+      `another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
+    );
   const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
   if (audit.value === '' && missing.length === 0) {
     await warnAboutKeptConffiles(node, remembered, kept, context);

@@ -8,7 +8,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { Host } from '../../ports/shell.ts';
 import { selectGuestsToPatch } from '../guests/select-guests.ts';
-import type { MachineSelection } from '../os-patching/create-stage.ts';
+import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
 import { getEffectiveMachineConfig, getMachineHost, getMachineId } from '../os-patching/machine.ts';
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 
@@ -34,7 +34,10 @@ export function resolveExporterHosts(
 ): readonly ExporterHostOrSkipReason[] {
   const machines = selectMachinesToPatch(config, cluster);
   const guests = selectGuestsToPatch(config, cluster);
-  const selection: MachineSelection = { machines: [...machines.machines, ...guests.machines], left: [...machines.left, ...guests.left] };
+  const selection: MachinePatchSelection = {
+    machines: [...machines.machines, ...guests.machines],
+    left: [...machines.left, ...guests.left],
+  };
   const resolved = on.map((reference) => resolveExporterHost(`${reference}`, config, cluster, selection));
   return resolved.filter(({ title }, index) => resolved.findIndex((other) => other.title === title) === index);
 }
@@ -43,7 +46,7 @@ function resolveExporterHost(
   reference: string,
   config: Config,
   cluster: ClusterInventory,
-  { machines, left }: MachineSelection,
+  { machines, left }: MachinePatchSelection,
 ): ExporterHostOrSkipReason {
   const node = cluster.nodes.find(({ name }) => name === reference);
   if (node !== undefined) return resolveNode(node, config, cluster);

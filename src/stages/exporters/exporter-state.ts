@@ -9,8 +9,8 @@ import {
   fileContentQuery,
   exporterMetricsQuery,
   exporterPackageQuery,
-  restartDropInContent,
-  getRestartDropInPath,
+  exporterRestartDropInContent,
+  getExporterRestartDropInPath,
   type MetricsResponse,
   type ExporterPackageState,
   type ExporterServiceState,
@@ -57,7 +57,7 @@ export function exporterSetupQueries(kind: ExporterName) {
   return {
     package: exporterPackageQuery(kind),
     defaults: fileContentQuery(getExporterDefaultsPath(kind)),
-    patience: fileContentQuery(getRestartDropInPath(kind)),
+    patience: fileContentQuery(getExporterRestartDropInPath(kind)),
     service: exporterServiceQuery(kind),
     listeners: listeningPortsQuery,
     addresses: globalIpAddressesQuery,
@@ -127,7 +127,7 @@ export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: Exp
   const bindsToLateAddress = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
   // The defaults file is written last, so its content proves that the drop-in is in place too.
   return {
-    ...(bindsToLateAddress && state.patience === undefined ? { [getRestartDropInPath(kind)]: restartDropInContent } : {}),
+    ...(bindsToLateAddress && state.patience === undefined ? { [getExporterRestartDropInPath(kind)]: exporterRestartDropInContent } : {}),
     [getExporterDefaultsPath(kind)]: wanted,
   };
 }
@@ -136,7 +136,7 @@ export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: Exp
  * Returns whether the running exporter uses the flags in its defaults file. Only the flags that proxroll manages are compared, because `ps`
  * loses the quoting of the others.
  */
-export function runsWithConfiguredFlags(defaults: string, commandLine: string): boolean {
+export function exporterRunsWithConfiguredFlags(defaults: string, commandLine: string): boolean {
   return [listenAddressFlag, textfileDirectoryFlag].every((name) => {
     const value = getFlagFromDefaultsFile(defaults, name);
     const words = `${commandLine} `;

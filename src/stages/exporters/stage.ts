@@ -8,7 +8,7 @@ import { runQueries } from '../../clients/core/query.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
 import { exporterNames, getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
 import { findActiveHold } from '../../model/cluster/hold.ts';
-import { nothingPendingReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
@@ -18,7 +18,7 @@ import type { Runtime, PlannedMachine, MachineStage } from '../../engine/runtime
 import {
   readExporterState,
   getExporterFilesToWrite,
-  runsWithConfiguredFlags,
+  exporterRunsWithConfiguredFlags,
   findExporterProblem,
   formatExporterListenAddress,
   exporterSetupQueries,
@@ -30,7 +30,7 @@ import {
 } from './exporter-state.ts';
 import { resolveExporterHosts, type ExporterHost } from './exporter-hosts.ts';
 import { findScrapeProblem, getExporterEndpoint, readPrometheusTargets, type PrometheusTargetList } from './scrape-status.ts';
-import { installExporterHandler, refreshExporterListsHandler, formatPortConflictFix } from './steps/install.ts';
+import { installExporterHandler, refreshExporterListsHandler, formatExporterPortConflictHint } from './steps/install.ts';
 import { verifyExporterHandler, verifyScrapeHandler } from './steps/verify.ts';
 import { configureExporterHandler } from './steps/configure.ts';
 import { restoreExporterSettingsHandler, disableExporterHandler, planExporterUndo } from './steps/undo.ts';
@@ -124,7 +124,10 @@ function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefi
   const conflict = findExporterPortConflict(id, state);
   return conflict === undefined
     ? undefined
-    : { why: `${formatExporterListenAddress(kind, id.flags, state)} is already in use by ${conflict}`, lift: formatPortConflictFix(kind) };
+    : {
+        why: `${formatExporterListenAddress(kind, id.flags, state)} is already in use by ${conflict}`,
+        lift: formatExporterPortConflictHint(kind),
+      };
 }
 
 /** Returns an empty list if the exporter needs no change. */
@@ -134,7 +137,7 @@ function listPlannedChanges(id: ExporterRef, state: ExporterState): readonly str
   if (state.package.is !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
   const needsConfiguring =
     Object.keys(getExporterFilesToWrite(id, state)).length > 0 ||
-    !runsWithConfiguredFlags(state.defaults ?? '', state.commandLine) ||
+    !exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine) ||
     state.service.starts !== 'yes';
   const folder = flags[textfileDirectoryFlag];
   const problem = findExporterProblem(id, state);
@@ -174,9 +177,9 @@ function explainUnchanged(
   targets: PrometheusTargetList | SkipReason | undefined,
   cluster: ClusterState,
 ): SkipReason {
-  if (targets === undefined) return nothingPendingReason;
+  if (targets === undefined) return noUpdatesSkipReason;
   if ('why' in targets) return targets;
-  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? nothingPendingReason;
+  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? noUpdatesSkipReason;
 }
 
 export const exportersStage: MachineStage = {

@@ -10,7 +10,7 @@ import { getNotRunningSkipReason } from './select-guests.ts';
 import { readMetricsHistory } from '../../engine/journal/metrics-history.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
-export async function listGuestsWithUpdates(
+export async function listGuestUpdateStatuses(
   runtime: Runtime,
   cluster: ClusterState,
   only: readonly number[],

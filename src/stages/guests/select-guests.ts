@@ -10,13 +10,13 @@ import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { formatUnholdHint } from '../../model/cluster/hold.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { MachineSelection } from '../os-patching/create-stage.ts';
+import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
 import { guestToMachine } from '../os-patching/machine.ts';
 
 export function selectGuestsToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
   cluster: Pick<ClusterState, 'guests' | 'nodes'>,
-): MachineSelection {
+): MachinePatchSelection {
   const { guests: wanted } = config;
   const formatSubject = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
   if (!cluster.guests.known) {

@@ -4,13 +4,13 @@ import type { Config } from '../../config/schema.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getNodeHoldSkipReason, getGuestSkipReason } from '../guests/select-guests.ts';
-import type { MachineSelection } from '../os-patching/create-stage.ts';
+import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
 import { guestToMachine, appliancesByKind, type MachineToPatch } from '../os-patching/machine.ts';
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
   cluster: Pick<ClusterState, 'guests' | 'nodes'>,
-): MachineSelection {
+): MachinePatchSelection {
   const machines: MachineToPatch[] = [];
   const skipped: SkippedMachine[] = [];
   const nodes = new Set(cluster.nodes.flatMap(({ name, address }) => [name, ...(address === undefined ? [] : [address])]));

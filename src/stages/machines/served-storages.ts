@@ -24,7 +24,7 @@ async function readServedStorages(step: MachineStep, context: RunContext): Promi
 }
 
 /** Returns one entry for each storage and node, such as `files on pve2`, or `undefined` if the machine serves no storage. */
-export async function readActiveServedStorages(
+export async function readActiveStoragesServedByMachine(
   step: MachineStep,
   context: RunContext,
 ): Promise<QueryResult<readonly string[]> | undefined> {

@@ -8,21 +8,21 @@ import {
   smartHealthQuery,
 } from './clients/disks.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { pbsDaemonVersionQuery, pbsFingerprintQuery, usableDatastoresQuery } from './clients/pbs.ts';
+import { pbsDaemonVersionQuery, pbsFingerprintQuery, pbsUsableDatastoresQuery } from './clients/pbs.ts';
 import { predictedInterfaceNamesQuery, activeInterfaceNamesQuery } from '../../clients/linux/network.ts';
 import { omvPendingModulesQuery } from './clients/openmediavault.ts';
 import { runQueryList, runQueries } from '../../clients/core/query.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { getHostShell } from '../../engine/run-context.ts';
-import type { ExtraBaselineChecks, MachineBaseline } from '../os-patching/verification/baseline.ts';
-import { readActiveServedStorages } from './served-storages.ts';
+import type { ExtraMachineBaselineChecks, MachineBaseline } from '../os-patching/verification/baseline.ts';
+import { readActiveStoragesServedByMachine } from './served-storages.ts';
 
-export const serverBaselineChecks: ExtraBaselineChecks = {
+export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
   read: async (step, context) => {
     const hostShell = getHostShell(context, step.node);
     const settings = findMachineConfig(context.runtime.config, step);
-    const storages = await readActiveServedStorages(step, context);
+    const storages = await readActiveStoragesServedByMachine(step, context);
     return {
       ...(settings?.kind === 'pbs' ? await readBackupServerHealth(hostShell) : await readDiskHealth(hostShell)),
       ...(settings?.kind === 'omv' ? keepKnownLists(await runQueries(hostShell, { settings: omvPendingModulesQuery })) : {}),
@@ -45,7 +45,7 @@ function keepKnownLists(results: Readonly<Record<string, QueryResult<readonly st
 
 async function readBackupServerHealth(hostShell: HostShell): Promise<MachineBaseline> {
   const { stores, fingerprint, daemon } = await runQueries(hostShell, {
-    stores: usableDatastoresQuery,
+    stores: pbsUsableDatastoresQuery,
     fingerprint: pbsFingerprintQuery,
     daemon: pbsDaemonVersionQuery,
   });

@@ -11,9 +11,9 @@ import type { ShellCommand } from '../../ports/shell.ts';
 import type { RunContext } from '../../engine/run-context.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import {
-  datastoreOperationsQuery,
+  pbsActiveOperationCountQuery,
   takeDatastoreOfflineCommand,
-  isTakenOfflineByProxroll,
+  isDatastoreTakenOfflineByProxroll,
   pbsScheduledJobsQueries,
   bringDatastoreOnlineCommand,
   pbsDatastoresQuery,
@@ -22,8 +22,8 @@ import {
 import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clients/disks.ts';
 import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
 
-export interface ServerDriver {
-  readUsage(hostShell: HostShell, nowMs: number): Promise<ServerUsage>;
+export interface StorageServerDriver {
+  readUsage(hostShell: HostShell, nowMs: number): Promise<StorageServerUsage>;
   /** Lists the jobs that the server will start on its own schedule. */
   listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledServerJob[]>;
   /**
@@ -40,7 +40,7 @@ export interface ServerDriver {
   describeOffline(parts: readonly string[], machine: string): string;
 }
 
-export interface ServerUsage {
+export interface StorageServerUsage {
   readonly activities: readonly {
     /** The text reads like `backup of tank:vm/105 by pve@pbs, for 3 min`. */
     readonly text: string;
@@ -53,12 +53,12 @@ export interface ServerUsage {
   readonly clients?: readonly string[];
 }
 
-export function getServerDriver(step: MachineStep, { runtime }: Pick<RunContext, 'runtime'>): ServerDriver {
+export function getStorageServerDriver(step: MachineStep, { runtime }: Pick<RunContext, 'runtime'>): StorageServerDriver {
   return findMachineConfig(runtime.config, step)?.kind === 'pbs' ? backupServerDriver : fileServerDriver;
 }
 
 /** The datastores go offline during patching, so that a new backup fails right away instead of halfway through. */
-const backupServerDriver: ServerDriver = {
+const backupServerDriver: StorageServerDriver = {
   readUsage: async (hostShell, nowMs) => {
     const results = await runQueries(hostShell, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
     const tasks = unwrapOrThrow(results.tasks).map(({ type, id, user, startedAtS }) => {
@@ -66,7 +66,7 @@ const backupServerDriver: ServerDriver = {
       return `${id === '' ? type : `${type} of ${id}`} by ${user}, running for ${age}`;
     });
     const names = unwrapOrThrow(results.stores).map(({ name }) => name);
-    const clients = (await runQueryList(hostShell, names.map(datastoreOperationsQuery))).flatMap((active, index) => {
+    const clients = (await runQueryList(hostShell, names.map(pbsActiveOperationCountQuery))).flatMap((active, index) => {
       const count = unwrapOrThrow(active);
       return count === 0 ? [] : [`${pluralize(count, 'client')} using datastore ${names[index] ?? ''}`];
     });
@@ -80,7 +80,7 @@ const backupServerDriver: ServerDriver = {
     const stores = await runQuery(hostShell, pbsDatastoresQuery);
     return {
       online: stores.filter(({ maintenance }) => maintenance === undefined).map(({ name }) => name),
-      offline: stores.filter(isTakenOfflineByProxroll).map(({ name }) => name),
+      offline: stores.filter(isDatastoreTakenOfflineByProxroll).map(({ name }) => name),
     };
   },
   takeOffline: takeDatastoreOfflineCommand,
@@ -90,7 +90,7 @@ const backupServerDriver: ServerDriver = {
 };
 
 /** Samba is stopped during patching. RAID rebuilds and scrubs count as activity too, because a reboot would interrupt them. */
-const fileServerDriver: ServerDriver = {
+const fileServerDriver: StorageServerDriver = {
   readUsage: async (hostShell) => {
     const { written, clients, arrays, mounts, ...results } = unwrapOrThrow(
       combineQueryResults(

@@ -6,30 +6,30 @@ import { PauseError } from '../../model/run/pause.ts';
 import { getGuestPolicy } from '../../model/guests/evacuation-method.ts';
 import { getHostShell } from '../../engine/run-context.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { queryBeforeChanges } from '../../engine/steps/transient-errors.ts';
+import { queryOrThrowStepNotStarted } from '../../engine/steps/transient-errors.ts';
 import type { MachineStage } from '../../engine/runtime.ts';
 import { createOsPatchingStage, type PatchableMachineInspection } from '../os-patching/create-stage.ts';
 import { getMachineId, type MachineToPatch } from '../os-patching/machine.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
-import { getBaselineList } from '../os-patching/steps/define-step.ts';
+import { getMachineBaselineList } from '../os-patching/steps/define-step.ts';
 import { planGuestRollback } from '../os-patching/rollback/rollback-steps.ts';
 import type { ExtraMachineSteps } from '../os-patching/plan-machine.ts';
 import { selectMachinesToPatch } from './select-machines.ts';
-import { listStableInterfaceNames, serverBaselineChecks } from './server-checks.ts';
+import { listStableInterfaceNames, storageServerBaselineChecks } from './server-checks.ts';
 import { shutDownDependentGuestsHandler, startDependentGuestsHandler } from './steps/dependent-guests.ts';
-import { waitUntilIdleHandler } from './steps/wait-until-idle.ts';
+import { waitForIdleServerHandler } from './steps/wait-until-idle.ts';
 import { bringServerOnlineHandler, takeServerOfflineHandler, withServerOffline } from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 
 const name = 'machines';
-const common = createOsPatchingHandlers(serverBaselineChecks);
+const common = createOsPatchingHandlers(storageServerBaselineChecks);
 const steps = {
   ...common,
   upgrade: withServerOffline(common.upgrade),
   'dnf-upgrade': withServerOffline(common['dnf-upgrade']),
   'apk-upgrade': withServerOffline(common['apk-upgrade']),
   restart: withServerOffline(withInterfaceNameCheck(common.restart)),
-  quiet: waitUntilIdleHandler,
+  quiet: waitForIdleServerHandler,
   close: takeServerOfflineHandler,
   open: bringServerOnlineHandler,
   settings: applyOmvSettingsHandler,
@@ -42,8 +42,8 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
   return {
     ...restart,
     run: async (step, memo, context) => {
-      const before = getBaselineList(step, 'interfaces', context) ?? [];
-      const stable = before.length > 0 ? await queryBeforeChanges(listStableInterfaceNames(getHostShell(context, step.node))) : [];
+      const before = getMachineBaselineList(step, 'interfaces', context) ?? [];
+      const stable = before.length > 0 ? await queryOrThrowStepNotStarted(listStableInterfaceNames(getHostShell(context, step.node))) : [];
       const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
@@ -76,7 +76,7 @@ function planServerSteps(
   if (!hasClients) return {};
   return {
     before: [
-      { word: 'quiet', why: 'waiting until the server is idle', handler: waitUntilIdleHandler, ...forGuests },
+      { word: 'quiet', why: 'waiting until the server is idle', handler: waitForIdleServerHandler, ...forGuests },
       ...(dependants.length === 0
         ? []
         : [

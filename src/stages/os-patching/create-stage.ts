@@ -7,21 +7,21 @@ import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { nothingPendingReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import { summarizePendingUpdates, inspectMachine, type MachineInspection } from './inspect-machine.ts';
 import { getMachineHost, getMachineId, type MachineToPatch } from './machine.ts';
-import { findAddressClaims, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
+import { splitOwnAndDisputedAddresses, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
 import { readRestartReasons } from './restart-due.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
-import { describeKeptSnapshot } from './rollback/rollback-facts.ts';
+import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
-import { getRecoveryTarget } from './verification/recovery-target.ts';
-import { nonAptSystems } from './non-apt-systems.ts';
-import { sortMachinesByWave, isRestartedByHa, planMachineTurn, type ExtraMachineSteps } from './plan-machine.ts';
+import { getMachineRecoveryTarget } from './verification/recovery-target.ts';
+import { nonAptDistributions } from './non-apt-systems.ts';
+import { sortMachinesByWave, isHaManagedContainer, planMachinePatching, type ExtraMachineSteps } from './plan-machine.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -54,7 +54,7 @@ export async function inspectMachineOrSkip(
 }
 
 /** Splits the configured machines into those to inspect and those that are skipped without being contacted. */
-export interface MachineSelection {
+export interface MachinePatchSelection {
   readonly machines: readonly MachineToPatch[];
   readonly left: readonly SkippedMachine[];
 }
@@ -67,7 +67,7 @@ export interface MachineSelection {
 export function createOsPatchingStage(
   name: string,
   steps: OsPatchingHandlers,
-  selectAll: (config: Config, cluster: ClusterState) => MachineSelection,
+  selectAll: (config: Config, cluster: ClusterState) => MachinePatchSelection,
   getSpecifics: (
     machine: MachineToPatch,
     inspection: PatchableMachineInspection,
@@ -85,7 +85,7 @@ export function createOsPatchingStage(
         ({ machine, inspection }) => {
           if (inspection.kind === 'skipped') return [];
           const stepWord = inspection.tool === 'apt' ? 'refresh' : (`${inspection.tool}-refresh` as const);
-          const refresh = nonAptSystems.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
+          const refresh = nonAptDistributions.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
           const step = {
             ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
             ...getMachineId(machine),
@@ -106,19 +106,19 @@ export function createOsPatchingStage(
     readPatchStatus: async (runtime, cluster) =>
       (await inspectMachines(select(runtime.config, cluster).machines, cluster, runtime)).flatMap(({ machine, inspection }) => {
         const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
-        const restartLeft = inspection.kind === 'skipped' || machine.settings.reboot === 'never' || isRestartedByHa(machine);
+        const restartLeft = inspection.kind === 'skipped' || machine.settings.reboot === 'never' || isHaManagedContainer(machine);
         return due === undefined ? [] : [{ machine: machine.title, stage: name, ...due, restartLeft }];
       }),
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
     undo: (step, failure, context) => planGuestRollback(step, failure, context, steps),
-    recoveryTarget: getRecoveryTarget,
-    afterFailure: describeKeptSnapshot,
+    recoveryTarget: getMachineRecoveryTarget,
+    afterFailure: describeKeptGuestSnapshot,
     readRestartReasons,
   };
 }
 
 /** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
-function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: Config, cluster: ClusterState): MachineSelection {
+function skipGuestsWithoutBackup({ machines, left }: MachinePatchSelection, config: Config, cluster: ClusterState): MachinePatchSelection {
   const maxAgeMs = getMaxBackupAgeMs(config);
   if (maxAgeMs === undefined) return { machines, left };
   const judge = createBackupChecker(cluster, config);
@@ -168,7 +168,7 @@ async function planStage(
   const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? [inspection.proxy] : []));
   const planOne = (machine: MachineToPatch, inspection: PatchableMachineInspection): PlannedMachine | SkipReason => {
     const identity = identities.get(machine) ?? inspection.identity;
-    const claims = findAddressClaims(
+    const claims = splitOwnAndDisputedAddresses(
       identity,
       [...identities.values()].filter((other) => other !== identity),
     );
@@ -183,7 +183,7 @@ async function planStage(
     const specifics = getSpecifics(machine, inspection, guestsWithDisks, runtime.config);
     const snapshot = machine.settings.snapshot !== false;
     const cleanUp = getGuestCleanUpMode(runtime.config);
-    const plan = planMachineTurn(
+    const plan = planMachinePatching(
       stage,
       machine,
       {
@@ -198,7 +198,7 @@ async function planStage(
       steps,
       specifics.steps,
     );
-    if (plan === undefined) return nothingPendingReason;
+    if (plan === undefined) return noUpdatesSkipReason;
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(
         { name: '', addresses: [address], isDnsServer: false },

@@ -22,7 +22,7 @@ export interface MachineDependents {
 }
 
 /** The addresses that a machine reports, split into those that only it reports (`own`) and those that may belong to another machine. */
-export interface AddressClaims {
+export interface MachineAddressOwnership {
   readonly own: readonly string[];
   /** Another machine reports these addresses too. */
   readonly disputed: readonly { readonly address: string; readonly by: string }[];
@@ -39,10 +39,10 @@ export function excludeOtherMachinesAddresses(
   return claimed.filter((address) => address === configured || !taken.has(address));
 }
 
-export function findAddressClaims(
+export function splitOwnAndDisputedAddresses(
   machine: Pick<MachineNetworkIdentity, 'addresses'>,
   others: readonly Pick<MachineNetworkIdentity, 'name' | 'addresses'>[],
-): AddressClaims {
+): MachineAddressOwnership {
   const disputed = machine.addresses.flatMap((address) => {
     const other = others.find(({ addresses }) => addresses.includes(address));
     return other === undefined ? [] : [{ address, by: other.name }];

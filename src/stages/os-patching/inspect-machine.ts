@@ -6,7 +6,7 @@ import type { HostShell } from '../../clients/core/command.ts';
 import { partialUpgradeSimulationQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import {
   wasDpkgBusyDuringAudit,
-  listAuditedPackages,
+  listPackagesInDpkgAudit,
   formatDpkgAudit,
   dpkgAuditQuery,
   listPackagesChangedSinceBoot,
@@ -23,7 +23,7 @@ import {
 import {
   applianceMarkerFilesQuery,
   detectAppliance,
-  kernelAndRebootInstallTimesQuery,
+  kernelAndRebootPackageInstallTimesQuery,
   kernelPackagesQuery,
   listeningPortsQuery,
   globalIpAddressesQuery,
@@ -61,14 +61,14 @@ import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { isDnsServer } from './verification/service-probes.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
-import { countOnlySystems, nonAptSystems, type NonAptSystem } from './non-apt-systems.ts';
+import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
 
 export type MachineInspection =
   /** The machine can be patched. `restart` lists why a restart is already due. */
   | {
       readonly kind: 'patchable';
       readonly system: OsRelease;
-      readonly tool: 'apt' | NonAptSystem['tool'];
+      readonly tool: 'apt' | NonAptDistribution['tool'];
       readonly pending: PackageSet;
       readonly restart: readonly string[];
       /** These installed packages contain a kernel. */
@@ -145,7 +145,7 @@ async function inspectReachableMachine(
   const { guest, product } = machine;
   const mismatch = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(results.marks, [])));
   if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
-  const nonApt = nonAptSystems.find((candidate) => system.family.includes(candidate.family));
+  const nonApt = nonAptDistributions.find((candidate) => system.family.includes(candidate.family));
   if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
   if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
     return skipMachine(
@@ -246,7 +246,7 @@ function findSkipReason(
 }
 
 function describeRunningInstall(audit: string): string {
-  const names = listAuditedPackages(audit);
+  const names = listPackagesInDpkgAudit(audit);
   return `another process is installing packages${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
 }
 
@@ -265,7 +265,7 @@ function findApplianceMismatch(wanted: Appliance | undefined, detected: string |
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
   const unsupported = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it with its own tools', system);
-  const counted = countOnlySystems.find(({ family }) => system.family.includes(family));
+  const counted = unpatchableLinuxDistributions.find(({ family }) => system.family.includes(family));
   if (counted === undefined) return unsupported;
   const { waiting } = await runQueries(hostShell, { waiting: counted.query });
   const reason = {
@@ -292,7 +292,7 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
       fileSystems: packageDiskSpaceQuery,
       mark: rebootRequiredFileQuery,
       packages: rebootRequiredPackagesQuery,
-      times: kernelAndRebootInstallTimesQuery,
+      times: kernelAndRebootPackageInstallTimesQuery,
       kernels: kernelPackagesQuery,
       nowMs: hostTimeQuery,
       uptimeS: uptimeQuery,
@@ -312,7 +312,7 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
   };
 }
 
-async function queryNonAptPackages(system: NonAptSystem, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
+async function queryNonAptPackages(system: NonAptDistribution, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
   const { pending, changed, kernels, fileSystems } = await system.readPackages({ shell: ports.shell, host });
   const wanted = mapQueryResult(pending, (set): PackageSet => {
     if (config.upgrade === 'full') return set;

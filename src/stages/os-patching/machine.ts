@@ -1,6 +1,6 @@
 /** Describes a guest or another machine that is not a node, and how to reach it. */
 import {
-  applyMachineSettings,
+  overrideConfigWithMachineSettings,
   findMachineConfigByVmid,
   getMachineSettings,
   getMachineSshTarget,
@@ -55,5 +55,5 @@ export function getMachineHost(machine: MachineToPatch, cluster: Pick<ClusterSta
 }
 
 export function getEffectiveMachineConfig({ settings }: MachineToPatch, config: Config): Config {
-  return applyMachineSettings(config, settings);
+  return overrideConfigWithMachineSettings(config, settings);
 }

@@ -12,7 +12,7 @@ import {
   findRunningKernelRpms,
   zypperUpdateCountQuery,
 } from './clients/package-managers.ts';
-import { runOrThrow, type HostShell } from '../../clients/core/command.ts';
+import { runCommandOrThrow, type HostShell } from '../../clients/core/command.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
 import { packageDiskSpaceQuery } from '../../clients/linux/os-facts.ts';
 import { runningKernelQuery } from '../../clients/linux/kernel.ts';
@@ -23,7 +23,7 @@ import type { PackageSet } from '../../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import type { Argv } from '../../ports/shell.ts';
 import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
-import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { removeDetachedJobCommand, detachedJobLogQuery, detachedJobStateQuery, startDetachedJobCommand } from './clients/detached-job.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../debian/systemd-job.ts';
 
@@ -41,8 +41,8 @@ const systemdJobRunner: BackgroundJobRunner = { start: startSystemdJob, state: r
 const detachedJobRunner: BackgroundJobRunner = {
   start: async (hostShell, name, argv) => {
     if ((await runQuery(hostShell, detachedJobStateQuery(name))).kind === 'working') return;
-    await runOrThrow(hostShell, removeDetachedJobCommand(name));
-    await runOrThrow(hostShell, startDetachedJobCommand(name, argv));
+    await runCommandOrThrow(hostShell, removeDetachedJobCommand(name));
+    await runCommandOrThrow(hostShell, startDetachedJobCommand(name, argv));
   },
   state: async (hostShell, name) => {
     const state = await runQuery(hostShell, detachedJobStateQuery(name));
@@ -52,15 +52,15 @@ const detachedJobRunner: BackgroundJobRunner = {
     return {
       kind: 'failed',
       log,
-      cause: findFailureCause(log),
+      cause: findFailureCauseInLog(log),
       failure: classifyAptFailure({ stdout: log, stderr: '' }),
       killed: state.exitCode > 128,
     };
   },
-  drop: async (hostShell, name) => void (await runOrThrow(hostShell, removeDetachedJobCommand(name))),
+  drop: async (hostShell, name) => void (await runCommandOrThrow(hostShell, removeDetachedJobCommand(name))),
 };
 
-export interface NonAptSystem {
+export interface NonAptDistribution {
   /** The distribution family, which is matched against `ID` and `ID_LIKE` in `/etc/os-release`. */
   readonly family: string;
   readonly tool: 'dnf' | 'apk';
@@ -82,7 +82,7 @@ export interface NonAptPackageState {
   readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
 }
 
-const fedora: NonAptSystem = {
+const fedora: NonAptDistribution = {
   family: 'fedora',
   tool: 'dnf',
   marksSecurityUpdates: true,
@@ -125,7 +125,7 @@ const fedora: NonAptSystem = {
   },
 };
 
-const alpine: NonAptSystem = {
+const alpine: NonAptDistribution = {
   family: 'alpine',
   tool: 'apk',
   marksSecurityUpdates: false,
@@ -145,10 +145,14 @@ const alpine: NonAptSystem = {
   },
 };
 
-export const nonAptSystems: readonly NonAptSystem[] = [fedora, alpine];
+export const nonAptDistributions: readonly NonAptDistribution[] = [fedora, alpine];
 
 /** On these systems proxroll only counts the pending updates. The administrator installs them. */
-export const countOnlySystems: readonly { readonly family: string; readonly upgrade: string; readonly query: Query<number> }[] = [
+export const unpatchableLinuxDistributions: readonly {
+  readonly family: string;
+  readonly upgrade: string;
+  readonly query: Query<number>;
+}[] = [
   { family: 'arch', upgrade: 'pacman -Syu', query: pacmanUpdateCountQuery },
   { family: 'suse', upgrade: 'zypper update', query: zypperUpdateCountQuery },
 ];

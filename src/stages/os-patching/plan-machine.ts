@@ -39,7 +39,7 @@ export function filterPackagesNeedingRestart(
 }
 
 /** Facts about a machine's installed packages that show whether it needs a restart. */
-export interface RestartFacts {
+export interface PackageRestartFacts {
   /** These packages created `/run/reboot-required`. */
   readonly rebootRequiredBy: readonly string[];
   /** These packages were installed since the last boot. */
@@ -49,7 +49,7 @@ export interface RestartFacts {
 
 /** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
 export function listDueRestartReasons(
-  { rebootRequiredBy, changed, kernels }: RestartFacts,
+  { rebootRequiredBy, changed, kernels }: PackageRestartFacts,
   kind: GuestFacts['kind'] | undefined,
 ): readonly string[] {
   const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
@@ -132,7 +132,7 @@ export interface ExtraMachineStep {
 }
 
 /** Returns `undefined` if the machine needs neither packages nor a restart. */
-export function planMachineTurn(
+export function planMachinePatching(
   stage: string,
   machine: MachineToPatch,
   {
@@ -154,7 +154,7 @@ export function planMachineTurn(
 ): PlannedMachine | undefined {
   const { guest, title: node, settings } = machine;
   const due = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
-  const isLeftToHa = isRestartedByHa(machine) && due.length > 0;
+  const isLeftToHa = isHaManagedContainer(machine) && due.length > 0;
   const skipsRestart = isLeftToHa || settings.reboot === 'never';
   const reasons = skipsRestart ? [] : due;
   if (isEmptyPackageSet(pending) && reasons.length === 0) return undefined;
@@ -179,7 +179,7 @@ export function planMachineTurn(
     return { ...extraStep({ word, why, handler: steps[word] }), ...more };
   };
   const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
-  const mayRestart = settings.reboot !== 'never' && !isRestartedByHa(machine);
+  const mayRestart = settings.reboot !== 'never' && !isHaManagedContainer(machine);
   const mayRollBack = settings.snapshot === true && guest?.ha === undefined && !isEmptyPackageSet(pending);
   const security = countSecurityUpdates(pending);
   const packages = `${pluralize(pending.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
@@ -241,7 +241,7 @@ function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]):
  * Returns whether the machine is a container that HA manages. proxroll does not restart those, because the shutdown goes through the HA
  * manager, which may start the container again too early.
  */
-export function isRestartedByHa({ guest }: MachineToPatch): boolean {
+export function isHaManagedContainer({ guest }: MachineToPatch): boolean {
   return guest?.kind === 'lxc' && guest.ha !== undefined;
 }
 

@@ -8,7 +8,7 @@ import {
   listPackagesRequiringReboot,
   uptimeQuery,
 } from '../../clients/linux/host.ts';
-import { kernelAndRebootInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
+import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { knownValue } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
@@ -16,7 +16,7 @@ import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { locateMachine } from './steps/define-step.ts';
-import { nonAptSystems } from './non-apt-systems.ts';
+import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 
 /**
@@ -27,7 +27,7 @@ import { listDueRestartReasons } from './plan-machine.ts';
 export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   await locateMachine(step, context);
   const hostShell = getHostShell(context, step.node);
-  const nonApt = nonAptSystems.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
+  const nonApt = nonAptDistributions.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
   const { rebootRequiredBy, changed, kernels } =
     nonApt === undefined ? await readDpkgFacts(hostShell) : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]) };
   return listDueRestartReasons(
@@ -40,7 +40,7 @@ async function readDpkgFacts(hostShell: HostShell) {
   const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(hostShell, {
     mark: rebootRequiredFileQuery,
     packages: rebootRequiredPackagesQuery,
-    times: kernelAndRebootInstallTimesQuery,
+    times: kernelAndRebootPackageInstallTimesQuery,
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
     kernels: kernelPackagesQuery,

@@ -7,7 +7,7 @@ import type { NetworkDevice } from '../../model/network/network-device.ts';
 import { mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { mutatingCommand, runOrThrow, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
+import { mutatingCommand, runCommandOrThrow, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 
 /**
  * Returns `undefined` if there is no SSH login for the device. A console never has one, because it does not accept the site's device
@@ -23,7 +23,7 @@ export function getDeviceSshHost(controller: string, device: NetworkDevice, { co
 }
 
 /** Returns the advice for a device that must be restarted by hand because no SSH login is configured. */
-export function formatManualRestartFix(controller: string): string {
+export function formatDevicePowerCycleHint(controller: string): string {
   return `power-cycle it, or let proxroll restart it over SSH (machines.${controller}.ssh)`;
 }
 
@@ -35,7 +35,7 @@ export async function readDeviceBootTimeS(host: Host, { ports: { shell, clock } 
 /** @throws ShellError or CommandFailedError if the device did not receive the command. */
 export async function restartDeviceOverSsh(hostShell: HostShell): Promise<void> {
   try {
-    await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'reboot'));
+    await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'reboot'));
   } catch (error) {
     // The device may go down before it can respond.
     if (!(error instanceof ShellError) || error.kind !== 'no-answer') throw error;

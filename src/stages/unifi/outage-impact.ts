@@ -7,7 +7,7 @@ import { filterAddressesInNetwork } from '../../model/network/address.ts';
 import { listUplinkChain } from '../../model/network/network-device.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { NetworkTopology, NodeCabling } from './topology.ts';
+import type { NetworkTopology, NodeNetworkLinks } from './topology.ts';
 
 export interface DeviceOutageImpact {
   /** The nodes that are disconnected from the UniFi network while the device restarts. */
@@ -67,13 +67,13 @@ type GetPartition = (mac: string | undefined) => string;
  * Controllers sometimes omit connected machines, especially after a link was down. If no node is listed at all, the cluster is assumed to
  * be on another network.
  */
-function isolateUnlistedLinks(getPartition: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
+function isolateUnlistedLinks(getPartition: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeNetworkLinks[]): GetPartition {
   const isListed = (mac: string | undefined) => wired.some((client) => client.mac === mac);
   if (!nodes.some(({ interfaces }) => interfaces.some(({ mac }) => isListed(mac)))) return getPartition;
   return (mac) => (isListed(mac) ? getPartition(mac) : `unlisted ${mac ?? ''}`);
 }
 
-function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkTopology): SkipReason {
+function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: NetworkTopology): SkipReason {
   const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((client) => client.mac === mac)));
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
@@ -83,7 +83,7 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
 }
 
 /** Returns whether none of the node's interfaces that the controller lists still leads to the gateway. */
-function losesNetwork({ interfaces }: NodeCabling, getPartition: GetPartition): boolean {
+function losesNetwork({ interfaces }: NodeNetworkLinks, getPartition: GetPartition): boolean {
   const parts = interfaces.map(({ mac }) => getPartition(mac)).filter((part) => part !== otherNetwork);
   return parts.length > 0 && !parts.includes(gatewaySide);
 }
@@ -92,16 +92,16 @@ const secondLinkFix =
   'restart the device by hand, or add a second corosync link through another switch and verify it with corosync-cfgtool -s';
 
 function findQuorumRisk(
-  nodes: readonly NodeCabling[],
+  nodes: readonly NodeNetworkLinks[],
   getPartition: GetPartition,
   { membership, ha }: ClusterFacts,
 ): SkipReason | undefined {
   if (membership.kind === 'lone') return undefined;
-  const canReach = (first: NodeCabling, other: NodeCabling): boolean =>
+  const canReach = (first: NodeNetworkLinks, other: NodeNetworkLinks): boolean =>
     first.links.some(
       (mac, link) => mac !== undefined && other.links[link] !== undefined && getPartition(mac) === getPartition(other.links[link]),
     );
-  const groups: NodeCabling[][] = [];
+  const groups: NodeNetworkLinks[][] = [];
   for (const node of nodes) {
     const near = groups.filter((group) => group.some((other) => canReach(node, other)));
     const joined = [...near.flat(), node];
@@ -132,7 +132,7 @@ function hasActiveWatchdog(node: string, ha: Extract<ClusterFacts['ha'], { known
  * minutes.
  */
 function findStorageRisk(
-  nodes: readonly NodeCabling[],
+  nodes: readonly NodeNetworkLinks[],
   getPartition: GetPartition,
   { wired, cephNetworks }: NetworkTopology,
   { guests, storages, storageServers = {} }: ClusterFacts,
@@ -144,7 +144,7 @@ function findStorageRisk(
     };
   const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
   const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);
-  const losesServer = (node: NodeCabling, server: string): boolean => {
+  const losesServer = (node: NodeNetworkLinks, server: string): boolean => {
     const partition = getPartition(wired.find(({ ip }) => ip === server)?.mac);
     const direct = node.interfaces.find(({ networks }) =>
       networks.some((network) => filterAddressesInNetwork(network, [server])?.length === 1),
@@ -166,7 +166,7 @@ function findStorageRisk(
   return { why: `${named} would lose disk access during the restart`, lift: 'shut those guests down, then restart the device by hand' };
 }
 
-function findMacInNetwork(network: string, { interfaces }: NodeCabling): string | undefined {
+function findMacInNetwork(network: string, { interfaces }: NodeNetworkLinks): string | undefined {
   const match = interfaces.find(({ networks }) => {
     const addresses = networks.map((cidr) => cidr.split('/')[0] ?? '');
     return (filterAddressesInNetwork(network, addresses) ?? []).length > 0;

@@ -7,7 +7,7 @@ import { listUnifiControllers, type UnifiControllerConfig } from '../../config/m
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import { sortDownstreamFirst, type NetworkDevice } from '../../model/network/network-device.ts';
-import { nothingPendingReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
+import { noUpdatesSkipReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../model/plan/step.ts';
 import type { RunContext } from '../../engine/run-context.ts';
@@ -15,14 +15,14 @@ import { createMachineStep, type MachineStepHandler } from '../../engine/steps/s
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
 import { assessDeviceOutage } from './outage-impact.ts';
-import { readNetworkTopology, getControllerSession, type NetworkTopology } from './topology.ts';
-import { backUpControllerHandler, waitForIdleNetworkHandler } from './steps/before-restart.ts';
-import { observeDevice, retryLaterOnControllerError } from './steps/device-access.ts';
-import { restartDeviceHandler } from './steps/restart.ts';
-import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix } from './device-ssh.ts';
+import { readNetworkTopology, getUnifiControllerSession, type NetworkTopology } from './topology.ts';
+import { backUpUnifiControllerHandler, waitForIdleNetworkHandler } from './steps/before-restart.ts';
+import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError } from './steps/device-access.ts';
+import { restartUnifiDeviceHandler } from './steps/restart.ts';
+import { getDeviceSshHost, readDeviceBootTimeS, formatDevicePowerCycleHint } from './device-ssh.ts';
 
 const name = 'unifi';
-const steps = { backup: backUpControllerHandler, calm: waitForIdleNetworkHandler, restart: restartDeviceHandler };
+const steps = { backup: backUpUnifiControllerHandler, calm: waitForIdleNetworkHandler, restart: restartUnifiDeviceHandler };
 
 /** Returns a skip reason if the controller cannot be queried. */
 export async function discoverUnifiNetwork(
@@ -30,7 +30,7 @@ export async function discoverUnifiNetwork(
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<NetworkTopology | SkipReason> {
-  const session = getControllerSession(controller, runtime);
+  const session = getUnifiControllerSession(controller, runtime);
   if (session === undefined) return { why: 'the credentials for the controller cannot be read', lift: 'proxroll config check' };
   try {
     await assertUnifiSiteWritable(session);
@@ -96,7 +96,7 @@ async function getDeviceSkipReason(
           why: `firmware ${device.newer} is available, but proxroll does not update consoles`,
           lift: "install it in the console's settings",
         }
-      : nothingPendingReason;
+      : noUpdatesSkipReason;
   const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);
   return against;
 }
@@ -114,7 +114,7 @@ async function findSshRestartBlocker(
   const host = getDeviceSshHost(controller, device, runtime);
   if (device.kind !== 'access point')
     return { why, lift: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
-  if (host === undefined) return { why, lift: formatManualRestartFix(controller) };
+  if (host === undefined) return { why, lift: formatDevicePowerCycleHint(controller) };
   const started = await readDeviceBootTimeS(host, runtime);
   return started.known
     ? undefined
@@ -161,9 +161,9 @@ function planDevice(
     steps: [
       ...(version === undefined && kind !== 'console'
         ? []
-        : [step('backup', backUpControllerHandler, "backing up the controller's settings")]),
+        : [step('backup', backUpUnifiControllerHandler, "backing up the controller's settings")]),
       step('calm', waitForIdleNetworkHandler, 'waiting for the network to be idle'),
-      step('restart', restartDeviceHandler, why),
+      step('restart', restartUnifiDeviceHandler, why),
     ],
     gets: [gets],
     ...(disconnected.length === 0 ? {} : { note: `disconnected during the restart: ${disconnected.join(', ')}` }),
@@ -218,7 +218,7 @@ export const unifiStage: MachineStage = {
       subject: node,
       expected: ['the device'],
       probe: async () => {
-        const { condition } = (await retryLaterOnControllerError(observeDevice(step, context))).device;
+        const { condition } = (await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context))).device;
         return [{ name: 'the device', ...(condition.is === 'away' ? { failure: condition.what } : {}) }];
       },
     },

@@ -16,13 +16,13 @@ import { fetchUnifiDevices, fetchWiredClients } from './clients/site-api.ts';
 export interface NetworkTopology {
   readonly devices: readonly NetworkDevice[];
   readonly wired: readonly WiredClient[];
-  readonly nodes: QueryResult<readonly NodeCabling[]>;
+  readonly nodes: QueryResult<readonly NodeNetworkLinks[]>;
   /** The networks that Ceph uses. Empty if the cluster has no Ceph. */
   readonly cephNetworks: readonly string[];
 }
 
 /** A node's network interfaces and corosync links, identified by the MAC addresses that switches see. */
-export interface NodeCabling {
+export interface NodeNetworkLinks {
   readonly name: string;
   readonly votes: number;
   readonly interfaces: readonly Omit<NetworkInterface, 'addresses'>[];
@@ -52,13 +52,13 @@ const cablingQueries = { members: corosyncMembersQuery, interfaces: networkInter
 async function readNodeCabling(
   { nodes, ownNode }: ClusterState,
   { ports: { shell } }: Pick<Runtime, 'ports'>,
-): Promise<QueryResult<readonly NodeCabling[]>> {
+): Promise<QueryResult<readonly NodeNetworkLinks[]>> {
   const queries = nodes.map(async ({ name, address }) => {
     const host = buildNodeHost({ name, address }, ownNode);
     return { name, address, ...(await runQueries({ shell, host }, cablingQueries)) };
   });
   const settled = await Promise.allSettled(queries);
-  const cabling: NodeCabling[] = [];
+  const cabling: NodeNetworkLinks[] = [];
   for (const outcome of settled) {
     if (outcome.status === 'rejected') {
       if (outcome.reason instanceof ShellError) return { known: false, why: outcome.reason.message };
@@ -83,7 +83,7 @@ async function readNodeCabling(
  *
  * @returns `undefined` if the credentials of the controller `machines.NAME` could not be read.
  */
-export function getControllerSession(name: string, { config, logins, sessions, ports }: Runtime): UnifiController | undefined {
+export function getUnifiControllerSession(name: string, { config, logins, sessions, ports }: Runtime): UnifiController | undefined {
   const key = `machines.${name}`;
   const open = sessions?.get(key);
   if (open instanceof UnifiController) return open;

@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { lenientBoolean, lenientNumber } from '../../clients/core/lenient-json.ts';
 import { HttpRequestError, type Http, type HttpResponse } from '../../ports/http.ts';
-import type { PermissionDump } from './permissions.ts';
-import { formatCookieHeader } from './ticket.ts';
+import type { PvePermissionsByPath } from './permissions.ts';
+import { formatPveTicketCookieHeader } from './ticket.ts';
 
 /** The address of pvedaemon on this node. Unlike pveproxy, pvedaemon has no address filter and no certificate. */
 const localApi = 'http://127.0.0.1:85';
@@ -19,14 +19,14 @@ export class TicketRejectedError extends Error {
   override readonly name = 'TicketRejectedError';
 }
 
-export class ApiUnavailableError extends Error {
-  override readonly name = 'ApiUnavailableError';
+export class PveApiUnavailableError extends Error {
+  override readonly name = 'PveApiUnavailableError';
 }
 
-/** Every method throws `TicketRejectedError` or `ApiUnavailableError` if it gets no usable answer. */
-export interface AccessApi {
+/** Every method throws `TicketRejectedError` or `PveApiUnavailableError` if it gets no usable answer. */
+export interface PveAccessApi {
   /** Returns the effective privileges on one path, or on all paths that have any. */
-  getPermissions(path?: string): Promise<PermissionDump>;
+  getPermissions(path?: string): Promise<PvePermissionsByPath>;
   listAuditableGuests(): Promise<ReadonlySet<number>>;
 }
 
@@ -35,28 +35,28 @@ export interface AccessApi {
  *
  * @param clientAddress - The browser's address, which Proxmox VE logs with failed logins.
  */
-export function createAccessApi(http: Http, ticket: string, clientAddress: string, origin: string = localApi): AccessApi {
+export function createPveAccessApi(http: Http, ticket: string, clientAddress: string, origin: string = localApi): PveAccessApi {
   async function send(path: string): Promise<HttpResponse> {
     try {
       return await http.send({
         method: 'GET',
         url: `${origin}/api2/json${path}`,
-        headers: { cookie: formatCookieHeader(ticket), pveclientip: clientAddress },
+        headers: { cookie: formatPveTicketCookieHeader(ticket), pveclientip: clientAddress },
         deadlineMs: timeoutMs,
         maxBodyLength: maxResponseLength,
         effect: 'reads',
       });
     } catch (error) {
-      throw error instanceof HttpRequestError ? new ApiUnavailableError(error.message) : error;
+      throw error instanceof HttpRequestError ? new PveApiUnavailableError(error.message) : error;
     }
   }
 
   async function get<T>(path: string, schema: z.ZodType<{ data: T }>): Promise<T> {
     const { status, body } = await send(path);
     if (status === 401) throw new TicketRejectedError();
-    if (status !== 200) throw new ApiUnavailableError(`the Proxmox VE API answered with status ${status}`);
+    if (status !== 200) throw new PveApiUnavailableError(`the Proxmox VE API answered with status ${status}`);
     const parsed = schema.safeParse(parseJson(body));
-    if (!parsed.success) throw new ApiUnavailableError('the Proxmox VE API answered in an unknown format');
+    if (!parsed.success) throw new PveApiUnavailableError('the Proxmox VE API answered in an unknown format');
     return parsed.data.data;
   }
 

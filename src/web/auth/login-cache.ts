@@ -1,7 +1,7 @@
 /** Caches verified logins, so that not every request and every update of the live stream reaches Proxmox VE. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
-import { createLoginLimit } from './login-limit.ts';
+import { createLoginConcurrencyLimiter } from './login-limit.ts';
 import type { LoginResult } from './login.ts';
 
 const ttlMs = 30_000;
@@ -21,9 +21,9 @@ interface CacheEntry {
 
 type VerifyLogin = (ticket: string, clientAddress: string) => Promise<LoginResult>;
 
-export function cacheLogins(clock: Pick<Clock, 'elapsed'>, verify: VerifyLogin): VerifyLogin {
+export function createCachingLoginVerifier(clock: Pick<Clock, 'elapsed'>, verify: VerifyLogin): VerifyLogin {
   const entries = new Map<string, CacheEntry>();
-  const limit = createLoginLimit();
+  const limit = createLoginConcurrencyLimiter();
 
   return (ticket, clientAddress) => {
     const entry = entries.get(ticket);

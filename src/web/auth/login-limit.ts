@@ -4,9 +4,9 @@ import type { LoginResult } from './login.ts';
 const maxConcurrent = 8;
 const maxConcurrentPerAddress = 2;
 
-export type LoginLimit = (clientAddress: string, verify: () => Promise<LoginResult>) => Promise<LoginResult>;
+export type LoginConcurrencyLimiter = (clientAddress: string, verify: () => Promise<LoginResult>) => Promise<LoginResult>;
 
-export function createLoginLimit(): LoginLimit {
+export function createLoginConcurrencyLimiter(): LoginConcurrencyLimiter {
   const pending: string[] = [];
   return async (clientAddress, verify) => {
     if (pending.length >= maxConcurrent || pending.filter((address) => address === clientAddress).length >= maxConcurrentPerAddress)

@@ -2,9 +2,9 @@
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Http } from '../../ports/http.ts';
-import { ApiUnavailableError, createAccessApi, TicketRejectedError, type AccessApi } from './access-api.ts';
+import { PveApiUnavailableError, createPveAccessApi, TicketRejectedError, type PveAccessApi } from './access-api.ts';
 import { resolvePermissions, type AccountPermissions } from './permissions.ts';
-import { parseTicket } from './ticket.ts';
+import { parsePveTicket } from './ticket.ts';
 
 export interface WebAccount {
   readonly name: string;
@@ -18,7 +18,7 @@ export type LoginResult =
   | { readonly kind: 'silent'; readonly why: string };
 
 /** Lists every node and guest, including those that the account may not see. It is only called for a valid ticket. */
-export type ResourceSource = () => Promise<ClusterResources | { readonly unavailable: string }>;
+export type ClusterResourceLoader = () => Promise<ClusterResources | { readonly unavailable: string }>;
 
 interface LoginPorts {
   readonly http: Http;
@@ -31,31 +31,31 @@ export async function verifyLogin(
   { http, clock, api }: LoginPorts,
   ticket: string,
   clientAddress: string,
-  listResources: ResourceSource,
+  listResources: ClusterResourceLoader,
 ): Promise<LoginResult> {
-  const parsed = parseTicket(ticket, clock.now());
+  const parsed = parsePveTicket(ticket, clock.now());
   if (typeof parsed === 'string') return { kind: parsed };
-  const client = createAccessApi(http, ticket, clientAddress, api);
+  const client = createPveAccessApi(http, ticket, clientAddress, api);
   try {
     const permissions = await (parsed.user === 'root@pam' ? loadRootPermissions(client) : loadPermissions(client, listResources));
     return { kind: 'person', person: { name: parsed.user, permissions } };
   } catch (error) {
     if (error instanceof TicketRejectedError) return { kind: 'refused' };
-    if (error instanceof ApiUnavailableError) return { kind: 'silent', why: error.message };
+    if (error instanceof PveApiUnavailableError) return { kind: 'silent', why: error.message };
     throw error;
   }
 }
 
 /** ACLs do not restrict root@pam, so its privileges on `/` apply to every node and guest, and one request is enough. */
-async function loadRootPermissions(client: AccessApi): Promise<AccountPermissions> {
+async function loadRootPermissions(client: PveAccessApi): Promise<AccountPermissions> {
   const { '/': granted = {} } = await client.getPermissions('/');
   return resolvePermissions({ '/nodes': granted, '/vms': granted }, { nodes: [], guests: [] }, new Set());
 }
 
-async function loadPermissions(client: AccessApi, listResources: ResourceSource): Promise<AccountPermissions> {
+async function loadPermissions(client: PveAccessApi, listResources: ClusterResourceLoader): Promise<AccountPermissions> {
   const dump = { ...(await client.getPermissions()) };
   const resources = await listResources();
-  if ('unavailable' in resources) throw new ApiUnavailableError(`cannot list the nodes and guests: ${resources.unavailable}`);
+  if ('unavailable' in resources) throw new PveApiUnavailableError(`cannot list the nodes and guests: ${resources.unavailable}`);
   // A node that is missing from the permission list either inherits its privileges or has NoAccess, so its path is queried separately. The
   // calls are sequential because pvedaemon has few workers.
   for (const path of resources.nodes.map((node) => `/nodes/${node}`)) dump[path] ??= (await client.getPermissions(path))[path] ?? {};

@@ -1,10 +1,10 @@
 /** Decides what an account may see and do on the page, from its privileges in Proxmox VE. Anything that is not granted is denied. */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { PermissionScope } from './scope.ts';
-import type { PageAction } from '../page-actions.ts';
+import type { WebUiAction } from '../page-actions.ts';
 
 /** The answer of `GET /access/permissions`: for each path, the privileges that are granted there and whether they propagate. */
-export type PermissionDump = Readonly<Record<string, Readonly<Record<string, boolean>>>>;
+export type PvePermissionsByPath = Readonly<Record<string, Readonly<Record<string, boolean>>>>;
 
 type Privileges = readonly string[];
 
@@ -27,7 +27,7 @@ export interface AccountPermissions {
  * @param auditableGuests - The guests that `GET /cluster/resources` shows to the account.
  */
 export function resolvePermissions(
-  dump: PermissionDump,
+  dump: PvePermissionsByPath,
   resources: ClusterResources,
   auditableGuests: ReadonlySet<number>,
 ): AccountPermissions {
@@ -49,7 +49,7 @@ export function resolvePermissions(
   };
 }
 
-function getPropagated(granted: PermissionDump[string] = {}): Privileges {
+function getPropagated(granted: PvePermissionsByPath[string] = {}): Privileges {
   return Object.keys(granted).filter((privilege) => granted[privilege]);
 }
 
@@ -74,9 +74,9 @@ export function mayAuditGuest(permissions: AccountPermissions, vmid: number): bo
 }
 
 /** Logs, findings and error messages can name any machine in any wording, so only `full` visibility includes them. */
-export type Visibility = 'full' | 'partial' | 'none';
+export type ClusterVisibility = 'full' | 'partial' | 'none';
 
-export function getVisibility(permissions: AccountPermissions): Visibility {
+export function getClusterVisibility(permissions: AccountPermissions): ClusterVisibility {
   if (permissions.everyNode.includes('Sys.Audit') && permissions.everyGuest.includes('VM.Audit')) return 'full';
   const seesNode = [...permissions.nodes.keys()].some((node) => mayAuditNode(permissions, node));
   const seesGuest = [...permissions.guests.keys()].some((vmid) => mayAuditGuest(permissions, vmid));
@@ -84,9 +84,9 @@ export function getVisibility(permissions: AccountPermissions): Visibility {
 }
 
 /** Whether the account could audit something before that it may not audit now. */
-export function hasLostVisibility(before: AccountPermissions, now: AccountPermissions): boolean {
+export function hasLostAuditPrivileges(before: AccountPermissions, now: AccountPermissions): boolean {
   return (
-    (getVisibility(before) === 'full' && getVisibility(now) !== 'full') ||
+    (getClusterVisibility(before) === 'full' && getClusterVisibility(now) !== 'full') ||
     [...before.nodes.keys()].some((node) => mayAuditNode(before, node) && !mayAuditNode(now, node)) ||
     [...before.guests.keys()].some((vmid) => mayAuditGuest(before, vmid) && !mayAuditGuest(now, vmid))
   );
@@ -106,7 +106,7 @@ const pause: Requirement = { node: ['Sys.Audit', 'Sys.PowerMgmt'], guest: ['VM.A
 const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGuests: false };
 const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
 
-const requirements: Readonly<Record<PageAction['wish'], Requirement>> = {
+const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.
   resources: { node: [], guest: [], patchesGuests: false },
   facts: view,
@@ -138,7 +138,7 @@ export interface MissingPrivileges {
  */
 export function findMissingPrivileges(
   permissions: AccountPermissions,
-  action: PageAction['wish'],
+  action: WebUiAction['wish'],
   scope: PermissionScope,
 ): readonly MissingPrivileges[] {
   const { node: onNode, guest: onGuest, patchesGuests } = requirements[action];

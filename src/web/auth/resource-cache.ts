@@ -1,19 +1,19 @@
 /** Caches the list of nodes and guests, because each read starts a process of the root helper. */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
-import type { ResourceSource } from './login.ts';
-import type { PageActionResult, PageActionRequest } from '../page-actions.ts';
+import type { ClusterResourceLoader } from './login.ts';
+import type { WebUiActionResult, WebUiActionRequest } from '../page-actions.ts';
 
 const ttlMs = 60_000;
 
-export function cacheClusterResources(
+export function createCachingResourceLoader(
   clock: Pick<Clock, 'elapsed'>,
-  sendAction: (request: PageActionRequest) => Promise<PageActionResult>,
-): (ticket: string, clientAddress: string) => ReturnType<ResourceSource> {
+  sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>,
+): (ticket: string, clientAddress: string) => ReturnType<ClusterResourceLoader> {
   let cached: { readonly atMs: number; readonly resources: ClusterResources } | undefined;
-  let pending: ReturnType<ResourceSource> | undefined;
+  let pending: ReturnType<ClusterResourceLoader> | undefined;
 
-  async function load(ticket: string, from: string): ReturnType<ResourceSource> {
+  async function load(ticket: string, from: string): ReturnType<ClusterResourceLoader> {
     const atMs = clock.elapsed();
     const result = await sendAction({ ticket, from, wish: { wish: 'resources' } });
     if (!('resources' in result)) return { unavailable: 'refused' in result ? `${result.refused}; ${result.next}` : 'unexpected answer' };

@@ -18,7 +18,7 @@ export type PermissionScope =
       readonly patchedGuests: readonly PatchedGuest[];
     };
 
-export function getPlanScope(plan: Plan | undefined): PermissionScope {
+export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope {
   if (plan === undefined) return 'cluster';
   const { tracks, machines = [] } = plan;
   const patchedGuests = machines.flatMap((machine) => findPatchedGuest(machine) ?? []);
@@ -32,10 +32,12 @@ export function getPlanScope(plan: Plan | undefined): PermissionScope {
 }
 
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
-export function getRunScope(state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined): PermissionScope {
+export function getRunPermissionScope(
+  state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined,
+): PermissionScope {
   // A run that has waited for the next maintenance window makes a new plan when it resumes.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
-  const planned = getPlanScope(state.plan);
+  const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;
   const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? item.vmid : []));
   return { ...planned, guests: [...planned.guests, ...touched, ...(state.paused?.guestsDown ?? [])] };

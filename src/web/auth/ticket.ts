@@ -12,23 +12,23 @@ const cookieNames = ['__Host-PVEAuthCookie', 'PVEAuthCookie'] as const;
 const maxTicketLength = 4096;
 const ticketLifetimeMs = 2 * 60 * 60_000;
 
-export function extractTicket(cookieHeader = ''): string | undefined {
+export function extractPveTicketFromCookies(cookieHeader = ''): string | undefined {
   const cookies = new Map(cookieHeader.split(';').map((pair) => [pair.split('=')[0]?.trim(), pair.slice(pair.indexOf('=') + 1).trim()]));
   const value = cookieNames.map((name) => cookies.get(name)).find((found) => found !== undefined && found !== '');
   if (value === undefined || value.length > maxTicketLength) return undefined;
   return value.replaceAll(/%([0-9a-f]{2})/gi, (_match, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 
-export function formatCookieHeader(ticket: string): string {
+export function formatPveTicketCookieHeader(ticket: string): string {
   const value = ticket.replaceAll(/[^\w.-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
   return cookieNames.map((name) => `${name}=${value}`).join('; ');
 }
 
 /** `half` means that the second factor is missing, and `over` that the ticket has expired. */
-export type ParsedTicket = { readonly user: string } | 'half' | 'over' | 'none';
+export type ParsedPveTicket = { readonly user: string } | 'half' | 'over' | 'none';
 
 /** Parses `PVE:USER@REALM:HEXTIME::SIGNATURE`. Only Proxmox VE verifies the signature. */
-export function parseTicket(ticket: string, nowMs: number): ParsedTicket {
+export function parsePveTicket(ticket: string, nowMs: number): ParsedPveTicket {
   if (!/^[\x21-\x7e\x80-\xff]+$/.test(ticket)) return 'none';
   if (ticket.startsWith('PVE:!')) return 'half';
   const [, user, time] = /^PVE:([^:/]+@[A-Za-z0-9._-]+):([0-9A-F]{8}):/.exec(ticket) ?? [];

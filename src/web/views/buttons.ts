@@ -3,13 +3,13 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatMissingPrivileges, type MissingPrivileges } from '../auth/permissions.ts';
 import type { WebAccount } from '../auth/login.ts';
-import type { PageAction } from '../page-actions.ts';
+import type { WebUiAction } from '../page-actions.ts';
 
-export interface PageViewer extends WebAccount {
+export interface WebUiUser extends WebAccount {
   /** The CSRF token that every form of this account includes. */
   readonly token: string;
   /** Lists what the account lacks to perform an action on the plan or run that is shown. */
-  findMissing(action: PageAction['wish']): readonly MissingPrivileges[];
+  findMissing(action: WebUiAction['wish']): readonly MissingPrivileges[];
 }
 
 interface ButtonOptions {
@@ -20,12 +20,12 @@ interface ButtonOptions {
 }
 
 interface Button extends ButtonOptions {
-  readonly action: PageAction['wish'];
+  readonly action: WebUiAction['wish'];
   readonly label: string;
   readonly fields: Readonly<Record<string, string>>;
 }
 
-export function createButton(action: PageAction['wish'], label: string, fields: Button['fields'], options: ButtonOptions = {}): Button {
+export function createButton(action: WebUiAction['wish'], label: string, fields: Button['fields'], options: ButtonOptions = {}): Button {
   return { action, label, fields, ...options };
 }
 
@@ -40,7 +40,7 @@ export function createCancelButton({ run, phase }: RunState): Button {
 }
 
 /** Renders the buttons that the account may press. If any are not allowed, a note names the missing privileges for the first of them. */
-export function renderButtons(viewer: PageViewer, ...buttons: readonly Button[]): SafeHtml {
+export function renderButtons(viewer: WebUiUser, ...buttons: readonly Button[]): SafeHtml {
   const checked = buttons.map((button) => ({ one: button, missing: viewer.findMissing(button.action) }));
   const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ one: button }) => renderButton(button, viewer));
   const denied = checked.find(({ missing }) => missing.length > 0);
@@ -51,7 +51,7 @@ export function renderButtons(viewer: PageViewer, ...buttons: readonly Button[])
   }`;
 }
 
-function renderButton(button: Button, viewer: PageViewer): SafeHtml {
+function renderButton(button: Button, viewer: WebUiUser): SafeHtml {
   const { action, label, confirmation } = button;
   if (confirmation === undefined) return renderButtonForm(button, viewer);
   return markup`<details class="ask" id="ask-${action}"><summary>${label} &hellip;</summary>
@@ -60,7 +60,7 @@ function renderButton(button: Button, viewer: PageViewer): SafeHtml {
 }
 
 /** The form's id contains its action. If a live update changes the action, the button is replaced and cannot be pressed by mistake. */
-function renderButtonForm({ action, label, fields, isPrimary, confirmation }: Button, viewer: PageViewer): SafeHtml {
+function renderButtonForm({ action, label, fields, isPrimary, confirmation }: Button, viewer: WebUiUser): SafeHtml {
   const hidden = Object.entries(fields).map(([name, value]) => renderHiddenField(name, value));
   const classAttribute = isPrimary === true ? markup` class="main"` : confirmation === undefined ? emptyHtml : markup` class="bad"`;
   return renderActionForm(viewer, action, label, markup`${hidden}`, classAttribute);
@@ -72,8 +72,8 @@ function renderButtonForm({ action, label, fields, isPrimary, confirmation }: Bu
  * @param content - The fields that are sent along with the action.
  */
 export function renderActionForm(
-  { token }: PageViewer,
-  action: PageAction['wish'],
+  { token }: WebUiUser,
+  action: WebUiAction['wish'],
   label: string,
   content: SafeHtml,
   classAttribute: SafeHtml = emptyHtml,

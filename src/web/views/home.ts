@@ -1,14 +1,14 @@
 /** Renders the home page. It shows, in this order, what is down, whether action is needed, what happened and what to do. */
-import { isIncomplete } from '../../gates/recovery.ts';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { pluralize } from '../../model/text/format.ts';
-import { listFinalGuestProblems } from '../../model/guests/final-guest-state.ts';
+import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
-import { describePauseWaitsFor } from '../../model/run/pause.ts';
+import { describeWhatPauseWaitsFor } from '../../model/run/pause.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import { formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts';
-import { summarizeTemporaryChangeFacts } from '../../notifications/message-facts.ts';
+import { summarizeTemporaryChangeNotificationFacts } from '../../notifications/message-facts.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -21,11 +21,11 @@ import {
   type RunProgress,
 } from '../../report/status/progress.ts';
 import { listGuestsDown, formatRunHeadline, formatRunOutcome, formatQuorumStatus } from '../../report/status/results.ts';
-import { formatInterruptedHeadline } from '../../report/status/status.ts';
+import { formatInterruptedRunHeadline } from '../../report/status/status.ts';
 import { formatRunLogLines } from '../../logging/run-log.ts';
 import { isRunOver, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
-import { createButton, renderButtons, createCancelButton, type PageViewer } from './buttons.ts';
-import type { PageViewData, DisplayedRun } from '../page-data.ts';
+import { createButton, renderButtons, createCancelButton, type WebUiUser } from './buttons.ts';
+import type { WebUiViewData, WebUiRunData } from '../page-data.ts';
 import { renderMachineList } from './machine-list.ts';
 import { renderPlanRequestNotice, groupBlockingFindings } from './plan.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
@@ -33,7 +33,7 @@ import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 /** The live stream sends each section separately, and only when it has changed. */
 export type HomePageSections = Readonly<Record<'now' | 'machines' | 'events', SafeHtml>>;
 
-export function renderHomeSections(data: PageViewData, viewer: PageViewer): HomePageSections {
+export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser): HomePageSections {
   const { run, planned, damaged } = data.facts;
   if (damaged !== undefined)
     return {
@@ -51,7 +51,7 @@ export function renderHomeSections(data: PageViewData, viewer: PageViewer): Home
 }
 
 /** These sections change only when the journal does, so they are rendered once and shared by all connected browsers. */
-const renderedSectionsCache = new WeakMap<DisplayedRun['recentEntries'], Pick<HomePageSections, 'machines' | 'events'>>();
+const renderedSectionsCache = new WeakMap<WebUiRunData['recentEntries'], Pick<HomePageSections, 'machines' | 'events'>>();
 
 type Tone = 'good' | 'live' | 'warn' | 'bad';
 
@@ -68,7 +68,7 @@ function renderSummary(...all: readonly SummaryItem[]): SafeHtml {
   </dl>`;
 }
 
-function renderRun(displayedRun: DisplayedRun, data: PageViewData, viewer: PageViewer): SafeHtml {
+function renderRun(displayedRun: WebUiRunData, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { state } = displayedRun;
   if (isRunOver(state)) return renderEndedRun(state, data, viewer);
   if (state.phase === 'paused' && state.paused !== undefined) return renderPausedRun(state, state.paused, viewer);
@@ -92,16 +92,16 @@ function summarizeDowntime(state: RunState): SummaryItem {
 
 function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[]): SummaryItem {
   const question = 'Action needed';
-  if (describePauseWaitsFor(code) !== 'you') return [question, 'none', `the run is waiting for ${describePauseWaitsFor(code)}`];
+  if (describeWhatPauseWaitsFor(code) !== 'you') return [question, 'none', `the run is waiting for ${describeWhatPauseWaitsFor(code)}`];
   const quorum = votes === undefined ? 'the run stays paused until you resume it' : `quorum: ${formatQuorumStatus(votes)}`;
   const isLost = votes !== undefined && votes.present < votes.needed;
   return [question, isLost || down.length > 0 ? 'now' : 'yes, but not urgent', quorum];
 }
 
-function renderPausedRun(state: RunState, pause: RecordedPause, viewer: PageViewer): SafeHtml {
+function renderPausedRun(state: RunState, pause: RecordedPause, viewer: WebUiUser): SafeHtml {
   const { run, cluster } = state;
   const { what, seen: data, next, atMs, by, code } = pause;
-  const needsUser = describePauseWaitsFor(code) === 'you';
+  const needsUser = describeWhatPauseWaitsFor(code) === 'you';
   return markup`${needsUser ? renderBadge('bad', 'action needed', cluster) : renderBadge('warn', 'paused', cluster)}
     ${renderSummary(summarizeDowntime(state), summarizeUrgency(pause, listGuestsDown(state)))}
     <h1>${toSentence(what, state)}</h1>
@@ -116,7 +116,7 @@ function formatMachinesDone(state: RunState): string {
   return formatRunOutcome({ ...state, phase: 'running' });
 }
 
-function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, viewer: PageViewer): SafeHtml {
+function renderInterruptedRun(state: RunState, { nowMs }: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { run, cluster, node, lastAtMs } = state;
   const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
   // After this node reboots, the web page is up shortly before `proxroll-resume.service` continues the run.
@@ -127,14 +127,14 @@ function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, viewer: 
       <p>The run continues in a moment.</p>`;
   return markup`${renderBadge('bad', 'interrupted', cluster)}
     ${renderSummary(summarizeDowntime(state), ['Action needed', listGuestsDown(state).length === 0 ? 'yes, but not urgent' : 'now', 'the proxroll service is not running'])}
-    <h1>The run was ${formatInterruptedHeadline(state)}</h1>
+    <h1>The run was ${formatInterruptedRunHeadline(state)}</h1>
     <p>${capitalizeSentence(formatMachinesDone(state))}. Resume the run to continue where it stopped.</p>
     ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isPrimary: true }), createCancelButton(state))}`;
 }
 
 const rebootGraceMs = 15 * 60_000;
 
-function renderActiveRun(displayedRun: DisplayedRun, data: PageViewData, viewer: PageViewer): SafeHtml {
+function renderActiveRun(displayedRun: WebUiRunData, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { state } = displayedRun;
   const { nowMs } = data;
   const rows = buildMachineStatusRows(state);
@@ -155,16 +155,16 @@ function renderActiveRun(displayedRun: DisplayedRun, data: PageViewData, viewer:
 }
 
 /** Returns the pending request to pause or cancel, unless the run has been resumed since it was made. */
-function findPendingControlRequest({ rootFacts }: PageViewData, { beganAtMs, resumedAtMs = beganAtMs }: RunState) {
+function findPendingControlRequest({ rootFacts }: WebUiViewData, { beganAtMs, resumedAtMs = beganAtMs }: RunState) {
   return rootFacts?.asked !== undefined && rootFacts.asked.atMs >= resumedAtMs ? rootFacts.asked : undefined;
 }
 
 /** Estimating the end time is the slowest part of rendering, and the estimate barely changes between two events. */
 const progressTtlMs = 10_000;
-const progressCache = new WeakMap<DisplayedRun['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
+const progressCache = new WeakMap<WebUiRunData['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
 
 function getCachedProgress(
-  { state, earlierRuns, recentEntries }: DisplayedRun,
+  { state, earlierRuns, recentEntries }: WebUiRunData,
   rows: readonly MachineStatusRow[],
   nowMs: number,
 ): RunProgress {
@@ -184,7 +184,7 @@ function renderOwnRebootNotice({ node, steps }: RunState, rows: readonly Machine
 }
 
 /** The browser script reveals these links while this node is unreachable. */
-function renderOtherNodeLinks({ rootFacts }: PageViewData): SafeHtml {
+function renderOtherNodeLinks({ rootFacts }: WebUiViewData): SafeHtml {
   const others = rootFacts?.others ?? [];
   if (others.length === 0) return emptyHtml;
   const links = others
@@ -193,13 +193,13 @@ function renderOtherNodeLinks({ rootFacts }: PageViewData): SafeHtml {
   return markup`<p class="elsewhere">Proxmox VE is still available on:${links}</p>`;
 }
 
-function renderEndedRun(state: RunState, data: PageViewData, viewer: PageViewer): SafeHtml {
+function renderEndedRun(state: RunState, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { run, phase, cluster, lastAtMs, warnings, after, loans } = state;
-  const hasFailed = isIncomplete(state);
+  const hasFailed = hasRunFailuresOrHealthProblems(state);
   const todo = [
     ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
-    ...(after === undefined ? [] : listFinalGuestProblems(after, loans)),
-    ...summarizeTemporaryChangeFacts(state).map(([, text]) => text),
+    ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
+    ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => text),
   ];
   return markup`${phase === 'finished' && !hasFailed ? renderBadge('good', 'finished', cluster) : renderBadge('bad', phase === 'finished' ? 'finished' : 'cancelled', cluster)}
     ${renderSummary(summarizeDowntime(state), ['To do', todo.length === 0 ? 'nothing' : `${todo.length}, see below`])}
@@ -212,7 +212,7 @@ function renderEndedRun(state: RunState, data: PageViewData, viewer: PageViewer)
 }
 
 /** Renders the home page for the time between runs. */
-function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
+function renderIdleState(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const {
     facts: { planned, run },
   } = data;
@@ -251,7 +251,7 @@ function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
     <p class="soft">Last checked ${formatDateTime(plan.takenAtMs)}.</p>${lastRunLink}`;
 }
 
-function createHoldButton({ rootFacts }: PageViewData) {
+function createHoldButton({ rootFacts }: WebUiViewData) {
   if ((rootFacts?.holds ?? []).length > 0) return createButton('unhold', 'Release the hold', {});
   return createButton(
     'hold',
@@ -261,7 +261,7 @@ function createHoldButton({ rootFacts }: PageViewData) {
   );
 }
 
-function renderSchedule(data: PageViewData): SafeHtml {
+function renderSchedule(data: WebUiViewData): SafeHtml {
   const { holds = [], nextRunAtMs } = data.rootFacts ?? {};
   return markup`${renderPlanRequestNotice(data)}${holds.map((text) => markup`<p class="note warn">${capitalizeSentence(text)}</p>`)}${
     nextRunAtMs === undefined ? emptyHtml : markup`<p>Next run: ${formatWeekdayTime(nextRunAtMs)}</p>`
@@ -276,7 +276,7 @@ function toSentence(text: string, { plan }: RunState): string {
   );
 }
 
-function renderEvents({ recentEntries, state }: DisplayedRun): SafeHtml {
+function renderEvents({ recentEntries, state }: WebUiRunData): SafeHtml {
   const lines = recentEntries
     .flatMap(({ event, at }) => formatRunLogLines(event, state).map(({ level, text }) => ({ level, text, at })))
     .reverse();

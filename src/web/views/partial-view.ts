@@ -7,16 +7,16 @@
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { countSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
-import { describePauseWaitsFor } from '../../model/run/pause.ts';
+import { describeWhatPauseWaitsFor } from '../../model/run/pause.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import { needsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { listGuestsDown, formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { createButton, renderButtons, createCancelButton, createStartButton, type PageViewer } from './buttons.ts';
-import type { StoredPageData, PageViewData } from '../page-data.ts';
+import { createButton, renderButtons, createCancelButton, createStartButton, type WebUiUser } from './buttons.ts';
+import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
 import type { HomePageSections } from './home.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/permissions.ts';
 import { isPlanOutdated, renderPlanRequestNotice } from './plan.ts';
@@ -25,7 +25,7 @@ import { findPatchedGuest } from '../auth/scope.ts';
 const notice = markup`<p class="note warn">You see only the nodes and guests that you may audit. Logs, warnings and reasons are hidden: they need
   Sys.Audit on every node and VM.Audit on every guest.</p>`;
 
-export function renderPartialHome(data: PageViewData, viewer: PageViewer): HomePageSections {
+export function renderRestrictedHomePage(data: WebUiViewData, viewer: WebUiUser): HomePageSections {
   const { run, damaged } = data.facts;
   if (run === undefined) {
     const title = damaged === undefined ? 'There has been no run yet' : 'The journal of the last run is damaged';
@@ -41,11 +41,11 @@ export function renderPartialHome(data: PageViewData, viewer: PageViewer): HomeP
   };
 }
 
-export function renderPartialReport(state: RunState, { permissions }: PageViewer): SafeHtml {
+export function renderRestrictedRunReport(state: RunState, { permissions }: WebUiUser): SafeHtml {
   return markup`<h1>${describeRunPhase(state)}</h1>${renderRunTimes(state)}${notice}${renderRunMachines(state, permissions)}`;
 }
 
-export function renderPartialPlan(data: PageViewData, viewer: PageViewer): SafeHtml {
+export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { run, planned } = data.facts;
   if (run !== undefined && !isRunOver(run.state))
     return markup`<h1>Plan of the current run</h1>
@@ -62,7 +62,7 @@ export function renderPartialPlan(data: PageViewData, viewer: PageViewer): SafeH
 /** Describes the phase of a run. It says "ended" rather than "succeeded", because machines that failed may be hidden from this account. */
 export function describeRunPhase({ phase, paused }: RunState): string {
   if (phase === 'paused')
-    return `The run is paused${paused === undefined || describePauseWaitsFor(paused.code) === 'you' ? '' : ' until the next window'}`;
+    return `The run is paused${paused === undefined || describeWhatPauseWaitsFor(paused.code) === 'you' ? '' : ' until the next window'}`;
   return { running: 'A run is in progress', finished: 'The run has ended', abandoned: 'The run was cancelled' }[phase];
 }
 
@@ -71,7 +71,7 @@ function renderRunTimes({ beganAtMs, lastAtMs, phase, paused }: RunState): SafeH
   return markup`<p class="soft">Started ${formatDateTime(beganAtMs)}, last event ${formatDateTime(lastAtMs)}.${reason}</p>`;
 }
 
-function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageViewer): SafeHtml {
+function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUiUser): SafeHtml {
   const { run, phase, paused, lastAtMs } = state;
   if (isRunOver(state)) return emptyHtml;
   if (phase === 'running' && !isInterrupted)
@@ -83,9 +83,9 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageV
 }
 
 function renderPlanButtons(
-  { plan, digest, findings }: NonNullable<StoredPageData['planned']>,
+  { plan, digest, findings }: NonNullable<WebUiStoredData['planned']>,
   nowMs: number,
-  viewer: PageViewer,
+  viewer: WebUiUser,
 ): SafeHtml {
   if (isEmptyPlan(plan)) return emptyHtml;
   const approve = createButton('approve', 'Approve for the timer', { plan: digest });
@@ -141,7 +141,7 @@ function countPackages(set: PackageSet): string {
 function describeEvacuation(way: EvacuationMethod): string {
   if (way === 'block') return 'prevents the reboot of its node';
   if (way === 'restart-migration' || way === 'restart-elsewhere') return 'is restarted on another node';
-  return needsTargetNode(way) ? 'is migrated' : 'is down while its node reboots';
+  return evacuationNeedsTargetNode(way) ? 'is migrated' : 'is down while its node reboots';
 }
 
 function renderRunMachines(state: RunState, permissions: AccountPermissions): SafeHtml {

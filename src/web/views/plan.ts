@@ -5,20 +5,20 @@ import { diffPlans } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, isUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDateTime, formatRoundedMinutes, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
-import { estimateGuestDowntimes, estimateTurnDurationMs } from '../../report/estimates/estimates.ts';
-import { groupSimilarFindings, sortBySeverity, formatFindingTitle } from '../../report/plan/findings.ts';
+import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../report/estimates/estimates.ts';
+import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import {
-  describeMachineTurn,
+  describeMachinePlan,
   describePlannedMigrations,
-  describeNodeTurn,
+  describeNodePlan,
   formatPlanSummary,
-  type TurnDescription,
+  type MachinePlanDescription,
 } from '../../report/plan/plan.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { createButton, renderButtons, renderActionForm, createStartButton, type PageViewer } from './buttons.ts';
-import type { PageViewData } from '../page-data.ts';
+import { createButton, renderButtons, renderActionForm, createStartButton, type WebUiUser } from './buttons.ts';
+import type { WebUiViewData } from '../page-data.ts';
 
 /** An older plan cannot be started, because other packages are likely to be pending by then. */
 const maxPlanAgeMs = 24 * 3_600_000;
@@ -29,7 +29,7 @@ const maxListedGuests = 3;
  *
  * @param baseline - The plan to compare with, which is the approved or the previous one.
  */
-export function renderPlanView(data: PageViewData, viewer: PageViewer, baseline?: Plan): SafeHtml {
+export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?: Plan): SafeHtml {
   const {
     facts: { planned, run },
     rootFacts,
@@ -86,7 +86,7 @@ export function isPlanOutdated(plan: Plan, nowMs: number): boolean {
 }
 
 /** Renders the progress or the failure of a request to make a plan or to start a run. */
-export function renderPlanRequestNotice({ planRequest }: PageViewData): SafeHtml {
+export function renderPlanRequestNotice({ planRequest }: WebUiViewData): SafeHtml {
   if (planRequest === undefined) return emptyHtml;
   const { sinceMs, by, failed } = planRequest;
   if (failed === undefined)
@@ -97,7 +97,7 @@ export function renderPlanRequestNotice({ planRequest }: PageViewData): SafeHtml
 
 /** Returns the findings that block a run. Those that differ only in the machine's name are grouped. */
 export function groupBlockingFindings(findings: readonly Finding[]): ReturnType<typeof groupSimilarFindings> {
-  return groupSimilarFindings(sortBySeverity(findings.filter(isBlockingFinding)));
+  return groupSimilarFindings(sortFindingsBySeverity(findings.filter(isBlockingFinding)));
 }
 
 function renderWarnings(findings: readonly Finding[]): SafeHtml {
@@ -123,8 +123,8 @@ function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { tracks, machines = [] } = plan;
   const left = plan.left.filter((skipped) => !isUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
-  return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodeTurn), (node) => estimateTurnDurationMs({ plan }, node, earlierRuns))}
-    ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachineTurn)))}
+  return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
+    ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
     ${renderTurnList(
       'Not planned',
       left.map(({ subject, why }) => ({ node: subject, facts: [why] })),
@@ -137,7 +137,7 @@ const maxUnfoldedTurns = 8;
 
 function renderTurnList(
   title: string,
-  all: readonly TurnDescription[],
+  all: readonly MachinePlanDescription[],
   getDurationMs: (node: string) => number | undefined = () => undefined,
 ): SafeHtml {
   if (all.length === 0) return emptyHtml;
@@ -164,7 +164,7 @@ function renderDifferences(baseline: Plan, plan: Plan, isApproved: boolean): Saf
 }
 
 /** Renders the form that rehearses a run in which a node does not come back from its reboot. */
-function renderRehearsalForm({ rehearsal: last }: PageViewData, { tracks }: Plan, viewer: PageViewer): SafeHtml {
+function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { tracks }: Plan, viewer: WebUiUser): SafeHtml {
   const nodes = tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : [node]));
   if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return emptyHtml;
   const options = nodes.map((node) => markup`<option${node === last?.node ? markup` selected` : emptyHtml}>${node}</option>`);
@@ -174,7 +174,7 @@ function renderRehearsalForm({ rehearsal: last }: PageViewData, { tracks }: Plan
     ${last === undefined ? emptyHtml : renderRehearsalResult(last)}`;
 }
 
-function renderRehearsalResult({ node, result }: NonNullable<PageViewData['rehearsal']>): SafeHtml {
+function renderRehearsalResult({ node, result }: NonNullable<WebUiViewData['rehearsal']>): SafeHtml {
   if (result === undefined) return markup`<p class="note live" data-again>Rehearsing a run in which ${node} does not come back.</p>`;
   const texts = 'refused' in result ? [result.refused, result.seen ?? '', result.next] : 'said' in result ? result.said.split('\n') : [];
   return markup`<div class="note warn"><b>If ${node} does not come back</b>${texts.filter((text) => text !== '').map((text) => markup`<p>${capitalizeSentence(text)}</p>`)}</div>`;

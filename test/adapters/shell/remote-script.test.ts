@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { BatchOutputParser, type UntimedCommandResult } from '../../../src/adapters/shell/marked-output.ts';
-import { buildBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
+import { buildCommandBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
 import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
 
 const MARK = 'proxroll-00';
@@ -54,7 +54,7 @@ test('output of exactly the allowed length is an answer, and one byte more is no
 });
 
 test('a command that shows the processes of its host must not show what answers are told apart by', () => {
-  const script = buildBatchScript([reads('ps', '-ww', '-e', '-o', 'args'), reads('echo', 'last')], 'none');
+  const script = buildCommandBatchScript([reads('ps', '-ww', '-e', '-o', 'args'), reads('echo', 'last')], 'none');
   const { stdout, stderr } = spawnSync('sh', ['-c', script], { input: `${MARK}\n`, encoding: 'utf8' });
   const [processes, last] = answers(stdout, stderr, 1000, new BatchOutputParser(MARK, [reads('ps'), reads('echo')]));
   assert.match(processes?.stdout ?? '', /ps -ww -e -o args[^]*echo last/);
@@ -64,7 +64,7 @@ test('a command that shows the processes of its host must not show what answers 
 
 test('a command that outlives its deadline is ended where it runs, although nobody is there any more', () => {
   const command = { ...reads('sh', '-c', 'sleep 40 & sleep 40; echo late'), deadlineMs: -4000 };
-  const { stdout, stderr } = spawnSync('sh', ['-c', buildBatchScript([command, reads('echo', 'next')], 'none')], {
+  const { stdout, stderr } = spawnSync('sh', ['-c', buildCommandBatchScript([command, reads('echo', 'next')], 'none')], {
     input: `${MARK}\n`,
     encoding: 'utf8',
     timeout: 20_000,

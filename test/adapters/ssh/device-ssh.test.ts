@@ -4,7 +4,7 @@ import { listHostKeyAlgorithms } from '../../../src/adapters/ssh/host-keys.ts';
 import { getMachineHostKeyFiles } from '../../../src/adapters/ssh/machine-keys.ts';
 import { createMachineSshShell } from '../../../src/adapters/ssh/ssh-shell.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
-import type { DeviceLogin } from '../../../src/model/guests/guest.ts';
+import type { NetworkDeviceSshLogin } from '../../../src/model/guests/guest.ts';
 import { ShellError, type Host, type ShellErrorKind } from '../../../src/ports/shell.ts';
 import { getDeviceHostKeyFingerprint, startDeviceSshServer, type DeviceSshServer } from '../../device-ssh-server.ts';
 
@@ -26,7 +26,7 @@ describe('a network device over ssh', () => {
   });
   after(() => served.close());
 
-  const device = (login: DeviceLogin): Host => {
+  const device = (login: NetworkDeviceSshLogin): Host => {
     return { name: 'attic', own: false, ssh: { user: 'admin', address: '127.0.0.1', port: served.port, device: login } };
   };
   const shell = (known = password) => {
@@ -74,7 +74,7 @@ describe('a network device over ssh', () => {
     assert.deepEqual(listHostKeyAlgorithms(known), ['rsa-sha2-512', 'rsa-sha2-256']);
   });
 
-  const refusals: readonly [what: string, login: DeviceLogin, password: string, kind: ShellErrorKind][] = [
+  const refusals: readonly [what: string, login: NetworkDeviceSshLogin, password: string, kind: ShellErrorKind][] = [
     ['a host key that its controller does not know', { ...login, hostKey: login.hostKey.replace(/^../, 'zz') }, password, 'host-key'],
     ['another SHA256 fingerprint', { ...login, hostKey: `SHA256:${'A'.repeat(43)}` }, password, 'host-key'],
     ['a host key that nobody knows', { password: login.password }, password, 'host-key'],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { getKeyFingerprint } from '../../../src/adapters/ssh/host-keys.ts';
+import { getSshKeyFingerprint } from '../../../src/adapters/ssh/host-keys.ts';
 import type { SshShell, SshShellOptions } from '../../../src/adapters/ssh/ssh-shell.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
@@ -242,7 +242,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
     test('a host that shows another key is refused with both fingerprints', async () => {
       const refused = await failure('host-key', shell(known(`pve2 ${sshd.publicKey('host-new')}`)).run(sshd.host, reads('true')));
-      const print = (name: string): string => getKeyFingerprint(Buffer.from(sshd.publicKey(name).split(' ')[1] ?? '', 'base64'));
+      const print = (name: string): string => getSshKeyFingerprint(Buffer.from(sshd.publicKey(name).split(' ')[1] ?? '', 'base64'));
       assert.ok(refused.message.includes(`its host key is ${print('host')}`), refused.message);
       assert.ok(refused.message.includes(`has ssh-rsa ${print('host-new')}`), refused.message);
       assert.match(refused.message, /pvecm updatecerts/);

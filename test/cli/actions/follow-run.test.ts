@@ -1,7 +1,7 @@
 /** Tests following a run while systemd, the service or the whole node goes away. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FollowResult } from '../../../src/cli/interfaces.ts';
+import type { FollowRunResult } from '../../../src/cli/interfaces.ts';
 import { followRun } from '../../../src/cli/actions/follow-run.ts';
 import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shell.ts';
 import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
@@ -37,7 +37,7 @@ async function follows({
   states,
   orderedAtMs = Infinity,
   later,
-}: Setting): Promise<{ readonly end: FollowResult; readonly atMs: number }> {
+}: Setting): Promise<{ readonly end: FollowRunResult; readonly atMs: number }> {
   const clock = new VirtualClock();
   const store = new SimDisk(clock).open();
   const answer = ({ argv }: ShellCommand): CommandResult => {

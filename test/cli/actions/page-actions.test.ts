@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { RootOnlyFacts, PageAction, PageActionResult } from '../../../src/web/page-actions.ts';
+import type { WebUiPrivilegedData, WebUiAction, WebUiActionResult } from '../../../src/web/page-actions.ts';
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
@@ -23,11 +23,11 @@ async function runOf(service: SimulatedProgram) {
   return JSON.parse(out) as { run: string; phase: string; paused?: { atMs: number } };
 }
 
-const refusal = (answer: PageActionResult) => ('refused' in answer ? answer.refused : `not refused: ${JSON.stringify(answer)}`);
+const refusal = (answer: WebUiActionResult) => ('refused' in answer ? answer.refused : `not refused: ${JSON.stringify(answer)}`);
 
 const run = '20261122-0400-3fa9';
 const plan = '0123456789ab';
-const all: readonly PageAction[] = [
+const all: readonly WebUiAction[] = [
   { wish: 'resources' },
   { wish: 'facts' },
   { wish: 'look' },
@@ -51,7 +51,7 @@ for (const wish of all)
         environment: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
       });
       assert.equal(exit, 0);
-      return JSON.parse(out) as PageActionResult;
+      return JSON.parse(out) as WebUiActionResult;
     };
     for (const kind of ['none', 'half', 'over', 'refused'] as const)
       assert.equal(refusal(await ask({ kind })), 'Proxmox VE did not accept your login');
@@ -94,7 +94,7 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n' });
   const plan = await lookedAt(service);
   const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
-  const assertRefused = async (wish: PageAction) => {
+  const assertRefused = async (wish: WebUiAction) => {
     for (const [acl, seen] of [
       [{ '/nodes/pve2': noAccess }, 'the action requires Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
       [{ '/vms/101': noAccess }, 'the action requires VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
@@ -218,7 +218,7 @@ test('an approved plan must be told with its name and the next start, and only o
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer runs it at \d/);
-  const facts = async (): Promise<Partial<RootOnlyFacts>> => {
+  const facts = async (): Promise<Partial<WebUiPrivilegedData>> => {
     const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
   };

@@ -1,7 +1,7 @@
 /** Tests how `config check` verifies the machines that the configuration names, both on a node and elsewhere. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../../src/config/load.ts';
+import { parseConfigText } from '../../../src/config/load.ts';
 import { runFakeCli } from '../fake-environment.ts';
 
 const configFile = '/etc/proxroll/config.yaml';
@@ -40,7 +40,7 @@ async function checked(text: string, files: Readonly<Record<string, string>>) {
   const nothing = { host: 'pve1', receivers: [], logins: {}, problems: [], redact: String };
   const { exit, out } = await runFakeCli(['config', 'check'], {
     environment: {
-      readConfig: () => Promise.resolve(loadConfig(text, configFile)),
+      readConfig: () => Promise.resolve(parseConfigText(text, configFile)),
       readText: (file) => (all[file] === undefined ? Promise.reject(new Error('ENOENT')) : Promise.resolve(all[file])),
       loadReceivers: () =>
         Promise.resolve({ ...nothing, deliver: () => Promise.reject(new Error('nobody')), probe: () => Promise.resolve(undefined) }),

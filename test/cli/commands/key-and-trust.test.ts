@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, statSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { createMachineSshShell } from '../../../src/adapters/ssh/ssh-shell.ts';
-import { getMachineHostKeyFiles, createMachineKeyStore, getPrivateKeyPath } from '../../../src/adapters/ssh/machine-keys.ts';
+import { getMachineHostKeyFiles, createMachineKeyStore, getSshPrivateKeyPath } from '../../../src/adapters/ssh/machine-keys.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import { Sshd, withoutSshd } from '../../adapters/ssh/sshd.ts';
@@ -34,7 +34,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
       clock: createSystemClock(),
       random: createSystemRandom(),
       port: sshd.port,
-      keyFiles: [getPrivateKeyPath(sshd.path('keys'))],
+      keyFiles: [getSshPrivateKeyPath(sshd.path('keys'))],
       hostKeyFiles: { ...getMachineHostKeyFiles(sshd.path('keys')), shared: [] },
     });
     const host = { name: 'nas', own: false, ssh: { user: sshd.user, address: '127.0.0.1', ...port } };
@@ -52,7 +52,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     assert.match(first.out, /^ssh-ed25519 \S+ proxroll@\S+\n$/);
     assert.match(first.err, new RegExp(`ssh-copy-id -i ${sshd.path('keys')}/id_ed25519.pub ${sshd.user}@127.0.0.1`));
     assert.equal((await proxroll(['key'])).out, first.out);
-    assert.equal(statSync(getPrivateKeyPath(sshd.path('keys'))).mode & 0o777, 0o600);
+    assert.equal(statSync(getSshPrivateKeyPath(sshd.path('keys'))).mode & 0o777, 0o600);
     appendFileSync(sshd.path('authorized_keys'), first.out);
   });
 

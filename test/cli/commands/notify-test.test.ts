@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../../src/config/load.ts';
+import { parseConfigText } from '../../../src/config/load.ts';
 import type { ResolvedSecrets } from '../../../src/config/secrets.ts';
-import { buildLoadedReceivers } from '../../../src/cli/actions/loaded-receivers.ts';
+import { createNotificationReceiverSet } from '../../../src/cli/actions/loaded-receivers.ts';
 import type { NotificationReceiver } from '../../../src/model/notifications/receiver.ts';
 import type { HttpResponse } from '../../../src/ports/http.ts';
 import { HttpRequestError } from '../../../src/ports/http.ts';
@@ -36,12 +36,16 @@ const own: NotificationReceiver = {
 };
 
 function setting(read: Partial<ResolvedSecrets>, answer: () => HttpResponse): FakeCliOptions {
-  const readConfig = () => Promise.resolve(loadConfig(text, '/etc/proxroll/config.yaml'));
+  const readConfig = () => Promise.resolve(parseConfigText(text, '/etc/proxroll/config.yaml'));
   const post: NotificationTransports = {
     http: { send: () => new Promise((resolve) => resolve(answer())) },
     mail: { send: () => Promise.reject(new Error('no mail')), probe: () => Promise.reject(new Error('no mail')) },
   };
-  const telling = buildLoadedReceivers({ receivers: [phone, own], secrets: [secret], logins: {}, problems: [], ...read }, post, 'pve1');
+  const telling = createNotificationReceiverSet(
+    { receivers: [phone, own], secrets: [secret], logins: {}, problems: [], ...read },
+    post,
+    'pve1',
+  );
   return {
     environment: {
       readConfig,

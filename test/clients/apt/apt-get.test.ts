@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  mergeRepositoryLists,
+  mergeConfiguredAndFetchedRepositories,
   classifyAptFailure,
   configuredRepositoriesQuery,
   distUpgradeArgv,
@@ -9,7 +9,7 @@ import {
   fetchedRepositoriesQuery,
 } from '../../../src/clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { downloadSizeQuery, parseAptSimulation, upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
+import { upgradeDownloadSizeQuery, parseAptSimulation, upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { toCommandResult, readRecordedText, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed, source } from '../command-results.ts';
 
@@ -73,20 +73,26 @@ test('an apt that fails for another reason says why itself', () =>
 
 test('what is to be fetched is the sum of what apt would fetch', () => {
   const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
-  assert.equal(parsed(downloadSizeQuery, stdout), 158_825_176);
-  assert.equal(parsed(downloadSizeQuery, stdout.replace(/^'.*\n/gm, '').replace('Need to get 159 MB/198 MB', 'Need to get 0 B/198 MB')), 0);
+  assert.equal(parsed(upgradeDownloadSizeQuery, stdout), 158_825_176);
+  assert.equal(
+    parsed(upgradeDownloadSizeQuery, stdout.replace(/^'.*\n/gm, '').replace('Need to get 159 MB/198 MB', 'Need to get 0 B/198 MB')),
+    0,
+  );
   // apt 2.6 lists packages from a local repository, although there is nothing to download.
   const local =
     "1 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\nNeed to get 0 B/309 kB of archives.\n'file:/mnt/repo/./a_2.0_all.deb' a_2.0_all.deb 308788 MD5Sum:67e6\n";
-  assert.equal(parsed(downloadSizeQuery, local), 0);
-  assert.equal(parsed(downloadSizeQuery, '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n'), 0);
+  assert.equal(parsed(upgradeDownloadSizeQuery, local), 0);
+  assert.equal(parsed(upgradeDownloadSizeQuery, '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n'), 0);
 });
 
 test('a list of archives that is cut short is not taken for a smaller one', () => {
   const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
-  const argv = downloadSizeQuery.command.argv.join(' ');
-  assertUnparsable(() => parsed(downloadSizeQuery, stdout.slice(0, stdout.length / 2)), { command: argv, field: /sizes of the archives/ });
-  assertUnparsable(() => parsed(downloadSizeQuery, ''), { command: argv, field: /summary line/ });
+  const argv = upgradeDownloadSizeQuery.command.argv.join(' ');
+  assertUnparsable(() => parsed(upgradeDownloadSizeQuery, stdout.slice(0, stdout.length / 2)), {
+    command: argv,
+    field: /sizes of the archives/,
+  });
+  assertUnparsable(() => parsed(upgradeDownloadSizeQuery, ''), { command: argv, field: /summary line/ });
 });
 
 test('a new package has no old version, and a removal is a removal', () =>
@@ -165,7 +171,7 @@ test('a repository that never let the node in is known too, and says nothing of 
     'pve2',
   );
   const fetched = fetchedRepositoriesQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-indextargets')), 'pve2');
-  assert.deepEqual(mergeRepositoryLists(configured, fetched), [
+  assert.deepEqual(mergeConfiguredAndFetchedRepositories(configured, fetched), [
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'https://enterprise.proxmox.com/debian/pve/', suite: 'bookworm', component: 'pve-enterprise' },
   ]);

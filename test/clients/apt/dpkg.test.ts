@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { formatDpkgAudit, dpkgAuditQuery, pickCompatibilityVersions, installedPackagesQuery } from '../../../src/clients/apt/dpkg.ts';
+import {
+  formatDpkgAudit,
+  dpkgAuditQuery,
+  pickClusterCompatibilityVersions,
+  installedPackagesQuery,
+} from '../../../src/clients/apt/dpkg.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
 test('an audit without words means whole, with words means not', () => {
@@ -61,7 +66,7 @@ test('installed and half installed packages have a version, removed ones do not'
   ));
 
 test('only packages that decide compatibility are kept for comparing nodes', () =>
-  assert.deepEqual(pickCompatibilityVersions({ bash: '5.2', corosync: '3.1.9', 'pve-manager': '9.0.3' }), {
+  assert.deepEqual(pickClusterCompatibilityVersions({ bash: '5.2', corosync: '3.1.9', 'pve-manager': '9.0.3' }), {
     corosync: '3.1.9',
     'pve-manager': '9.0.3',
   }));

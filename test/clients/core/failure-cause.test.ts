@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findFailureCause } from '../../../src/clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../../src/clients/core/failure-cause.ts';
 import { wasDpkgKilled } from '../../../src/clients/apt/failure-causes.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 
@@ -532,7 +532,7 @@ const others: readonly [obligation: string, log: string, cause: string][] = [
 ];
 
 for (const [obligation, log, cause] of [...packages, ...tasks, ...others])
-  test(obligation, () => assert.equal(findFailureCause(log), cause));
+  test(obligation, () => assert.equal(findFailureCauseInLog(log), cause));
 
 const announced = [
   [
@@ -547,7 +547,7 @@ const announced = [
   ['Error: Transaction test error:\n', 'Transaction test error:'],
 ] as const;
 test('takes the cause from the line after one that ends in a colon', () => {
-  for (const [log, cause] of announced) assert.equal(findFailureCause(log), cause);
+  for (const [log, cause] of announced) assert.equal(findFailureCauseInLog(log), cause);
 });
 
 const ends: readonly [obligation: string, log: string, killed: boolean][] = [
@@ -579,7 +579,7 @@ test('any log must be told in one line, without what is written anyway', () => {
       const line = random.pick(lines);
       return random.int(10) === 0 ? line.slice(0, random.int(line.length + 1)) : line;
     }).join('\n');
-    const cause = findFailureCause(log);
+    const cause = findFailureCauseInLog(log);
     assert.ok(cause !== '' && cause.length < 1200, log);
     assert.doesNotMatch(
       cause,

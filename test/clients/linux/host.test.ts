@@ -64,11 +64,11 @@ test('a clock is kept or not; another word is neither', () => {
 });
 
 test('memory is in bytes', () => {
-  assert.deepEqual(parsed(host.memoryQuery, 'MemTotal:  2048 kB\nMemFree: 1 kB\nMemAvailable:  1024 kB\n'), {
+  assert.deepEqual(parsed(host.hostMemoryQuery, 'MemTotal:  2048 kB\nMemFree: 1 kB\nMemAvailable:  1024 kB\n'), {
     totalBytes: 2_097_152,
     availableBytes: 1_048_576,
   });
-  assertUnparsable(() => parsed(host.memoryQuery, 'MemTotal:  2048 kB\n'), {
+  assertUnparsable(() => parsed(host.hostMemoryQuery, 'MemTotal:  2048 kB\n'), {
     command: 'cat /proc/meminfo /proc/spl/kstat/zfs/arcstats',
     field: /^MemAvailable$/,
   });
@@ -95,15 +95,15 @@ const caches: readonly (readonly [what: string, stdout: string, freeKib: number]
 ];
 for (const [what, stdout, freeKib] of caches)
   test(`of ZFS's cache guests can have ${what}`, () => {
-    const { availableBytes, cachedBytes = 0 } = parsed(host.memoryQuery, stdout);
+    const { availableBytes, cachedBytes = 0 } = parsed(host.hostMemoryQuery, stdout);
     assert.deepEqual([availableBytes, cachedBytes], [freeKib * kib, (freeKib - 4_096_000) * kib]);
   });
 
 test('a node without ZFS has its memory all the same, and one without an answer has none', () => {
   const stderr = 'cat: /proc/spl/kstat/zfs/arcstats: No such file or directory';
-  const { availableBytes } = host.memoryQuery.parse({ exitCode: 1, stdout: meminfo, stderr, tookMs: 1 }, 'pve1');
+  const { availableBytes } = host.hostMemoryQuery.parse({ exitCode: 1, stdout: meminfo, stderr, tookMs: 1 }, 'pve1');
   assert.equal(availableBytes, 4_096_000 * kib);
-  assert.throws(() => host.memoryQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'pve1'), CommandFailedError);
+  assert.throws(() => host.hostMemoryQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'pve1'), CommandFailedError);
 });
 
 test('the processor is told by the model of the first', () => {

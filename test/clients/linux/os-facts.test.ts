@@ -9,10 +9,10 @@ import {
   filterEnabledServices,
   kernelPackagesQuery,
   listeningPortsQuery,
-  dataMountsQuery,
+  dataFileSystemMountsQuery,
   globalIpAddressesQuery,
   runningServicesQuery,
-  machineStartIdQuery,
+  bootAndInitStartIdQuery,
   osReleaseQuery,
 } from '../../../src/clients/linux/os-facts.ts';
 import { runQueries } from '../../../src/clients/core/query.ts';
@@ -38,9 +38,9 @@ test('one start must be told from the next, whatever the first process is called
   const id = '6c5f7a52-3b0e-4a47-9c2f-1b0d6d0c3a11\n';
   const stat = (name: string, began: number) =>
     `1 (${name}) S 0 1 1 0 -1 4194560 36601 146629109 0 20884 183 282 1747939 72677 20 0 1 0 ${began} 61165568 2988\n`;
-  assert.equal(parsed(machineStartIdQuery, id + stat('systemd', 11)), `${id.trim()} 11`);
-  assert.equal(parsed(machineStartIdQuery, id + stat('my ) S 0 init', 99)), `${id.trim()} 99`);
-  assert.throws(() => parsed(machineStartIdQuery, 'no\n1 (x) S\n'), /first process/);
+  assert.equal(parsed(bootAndInitStartIdQuery, id + stat('systemd', 11)), `${id.trim()} 11`);
+  assert.equal(parsed(bootAndInitStartIdQuery, id + stat('my ) S 0 init', 99)), `${id.trim()} 99`);
+  assert.throws(() => parsed(bootAndInitStartIdQuery, 'no\n1 (x) S\n'), /first process/);
 });
 
 test('ports must be those that somebody has chosen, whatever the columns look like', () => {
@@ -91,7 +91,7 @@ test('mounts must be those of data', () => {
     'nas:/pool /srv/with\\040blank nfs4 rw 0 0',
     'overlay /var/lib/docker/overlay2/x overlay rw 0 0',
   ];
-  assert.deepEqual(parsed(dataMountsQuery, `${text.join('\n')}\n`), ['/', '/srv/with\\040blank']);
+  assert.deepEqual(parsed(dataFileSystemMountsQuery, `${text.join('\n')}\n`), ['/', '/srv/with\\040blank']);
 });
 
 test('services that are started with the machine must be told from those that others wake, and from sessions and work of ours', () => {
@@ -125,10 +125,10 @@ test('the real programs of this machine must be understood', async () => {
   const at = { shell: createLocalShell({ clock: createSystemClock() }), host: { name: 'here', own: true } };
   const seen = await runQueries(at, {
     system: osReleaseQuery,
-    start: machineStartIdQuery,
+    start: bootAndInitStartIdQuery,
     ports: listeningPortsQuery,
     addresses: globalIpAddressesQuery,
-    mounts: dataMountsQuery,
+    mounts: dataFileSystemMountsQuery,
     kernels: kernelPackagesQuery,
   });
   for (const [name, reading] of Object.entries(seen))

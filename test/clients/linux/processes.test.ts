@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rebootPackageInstallTimesQuery, keptConffilesQuery, packageNeedsReboot } from '../../../src/clients/apt/dpkg.ts';
-import { runningProgramsQuery, staleProcessesQuery, vmProcessesQuery } from '../../../src/clients/linux/processes.ts';
+import { rebootRequiringPackageInstallTimesQuery, unmergedConffilesQuery, packageNeedsReboot } from '../../../src/clients/apt/dpkg.ts';
+import { runningExecutablesQuery, replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../src/clients/linux/processes.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { node, clusterState } from '../../builders.ts';
 import { runCheck } from '../../stages/pve/checks/check-table.ts';
@@ -16,17 +16,20 @@ test('processes that run from replaced programs are told, also when another one 
     { pid: 77, program: '/usr/bin/ceph-osd' },
     { pid: 78, program: '/usr/bin/ceph-osd' },
   ];
-  assert.deepEqual(parsed(staleProcessesQuery, stale), rows);
+  assert.deepEqual(parsed(replacedExecutableProcessesQuery, stale), rows);
   const ended = { exitCode: 1, stdout: stale, stderr: "find: '/proc/99': No such file or directory\n", tookMs: 1 };
-  assert.deepEqual(staleProcessesQuery.parse(ended, 'pve1'), rows);
-  assertUnparsable(() => parsed(staleProcessesQuery, 'hello\n'), { command: staleProcessesQuery.command.argv.join(' '), field: /process/ });
+  assert.deepEqual(replacedExecutableProcessesQuery.parse(ended, 'pve1'), rows);
+  assertUnparsable(() => parsed(replacedExecutableProcessesQuery, 'hello\n'), {
+    command: replacedExecutableProcessesQuery.command.argv.join(' '),
+    field: /process/,
+  });
 });
 
 test('every program that runs is told once, also where it was replaced, and processes of the kernel have none', () => {
   const stdout = '/usr/bin/node\n/usr/sbin/cron\n/usr/bin/node (deleted)\n';
   const stderr = "find: '/proc/2/exe': No such file or directory\n";
-  assert.deepEqual(runningProgramsQuery.parse({ exitCode: 1, stdout, stderr, tookMs: 1 }, 'web'), ['/usr/bin/node', '/usr/sbin/cron']);
-  assert.throws(() => runningProgramsQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'web'));
+  assert.deepEqual(runningExecutablesQuery.parse({ exitCode: 1, stdout, stderr, tookMs: 1 }, 'web'), ['/usr/bin/node', '/usr/sbin/cron']);
+  assert.throws(() => runningExecutablesQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'web'));
 });
 
 test('the process of every VM is told by its pid file, and none where no VM ever ran', () => {
@@ -54,7 +57,7 @@ test('what lies beside the pid file of a VM is no VM', () => {
 
 test('a VM on an older QEMU is one finding, daemons on older programs another', () => {
   const facts = {
-    staleProcesses: knownValue(parsed(staleProcessesQuery, stale)),
+    staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)),
     vmProcesses: knownValue(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n')),
   };
   const found = runCheck('replaced-programs', { snapshot: clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
@@ -72,19 +75,19 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
 });
 
 test('where there is no other node, no VM must be told to move to one', () => {
-  const facts = { staleProcesses: knownValue(parsed(staleProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
+  const facts = { staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
   const [qemu] = runCheck('replaced-programs', { snapshot: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
   assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
 });
 
 test('the times of installation are told without architecture', () => {
-  assert.deepEqual(parsed(rebootPackageInstallTimesQuery, 'libc6:amd64.list 1763735000.1230000000\nsystemd.list 1763000000.0\n'), {
+  assert.deepEqual(parsed(rebootRequiringPackageInstallTimesQuery, 'libc6:amd64.list 1763735000.1230000000\nsystemd.list 1763000000.0\n'), {
     libc6: 1763735000.123,
     systemd: 1763000000,
   });
-  assertUnparsable(() => parsed(rebootPackageInstallTimesQuery, 'hello\n'), {
-    command: rebootPackageInstallTimesQuery.command.argv.join(' '),
+  assertUnparsable(() => parsed(rebootRequiringPackageInstallTimesQuery, 'hello\n'), {
+    command: rebootRequiringPackageInstallTimesQuery.command.argv.join(' '),
     field: /list of files/,
   });
 });
@@ -96,6 +99,9 @@ test('microcode, firmware, libc and systemd take a boot to be in use, a shell do
 
 test('configuration files that were put aside are told with the time of their writing', () => {
   const text = '/etc/ssh/sshd_config.ucf-dist 1763735000.1230000000\n/etc/default/pve firewall.dpkg-dist 1763735001.0\n';
-  assert.equal(parsed(keptConffilesQuery, text).length, 2);
-  assertUnparsable(() => parsed(keptConffilesQuery, 'hello\n'), { command: keptConffilesQuery.command.argv.join(' '), field: /file/ });
+  assert.equal(parsed(unmergedConffilesQuery, text).length, 2);
+  assertUnparsable(() => parsed(unmergedConffilesQuery, 'hello\n'), {
+    command: unmergedConffilesQuery.command.argv.join(' '),
+    field: /file/,
+  });
 });

@@ -10,7 +10,7 @@ import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import {
   failedUnitsQuery,
   resetFailedUnit,
-  nodeServicesQuery,
+  pveServiceStatesQuery,
   proxrollUnitsQuery,
   rebootCommand,
   startTransientUnit,
@@ -22,9 +22,9 @@ import {
 } from '../../../src/clients/linux/systemd.ts';
 import {
   downloadUnitName,
-  guestUnitName,
+  guestOperationUnitName,
   rebootUnitName,
-  refreshUnitName,
+  packageListRefreshUnitName,
   upgradeUnitName,
 } from '../../../src/clients/linux/unit-names.ts';
 import type { CommandResult, Argv } from '../../../src/ports/shell.ts';
@@ -133,13 +133,15 @@ test('failed units are listed by name, none is none', () => {
 });
 
 test('the services of a node are told one by one, whatever the exit code', () => {
-  const services = parsed(nodeServicesQuery, 'active\ninactive\nactive\nactive\nactive\nactive\nfailed\nactive\nactive\n', { exitCode: 3 });
+  const services = parsed(pveServiceStatesQuery, 'active\ninactive\nactive\nactive\nactive\nactive\nfailed\nactive\nactive\n', {
+    exitCode: 3,
+  });
   assert.deepEqual([services['pve-cluster'], services['corosync'], services['pve-ha-lrm']], ['active', 'inactive', 'failed']);
 });
 
 test('fewer words than services are refused, because nobody could tell which is missing', () =>
-  assertUnparsable(() => parsed(nodeServicesQuery, 'active\nactive\n'), {
-    command: nodeServicesQuery.command.argv.join(' '),
+  assertUnparsable(() => parsed(pveServiceStatesQuery, 'active\nactive\n'), {
+    command: pveServiceStatesQuery.command.argv.join(' '),
     field: /^the unit states$/,
   }));
 
@@ -181,7 +183,7 @@ test('the reboot happens after its command was answered', () =>
 
 test('unit names hold the run, and a run that cannot stand in a name is a mistake of ours', () => {
   assert.deepEqual(
-    [refreshUnitName(run), downloadUnitName(run), rebootUnitName(run), guestUnitName(101, run, 3)],
+    [packageListRefreshUnitName(run), downloadUnitName(run), rebootUnitName(run), guestOperationUnitName(101, run, 3)],
     [`proxroll-refresh-${run}`, `proxroll-fetch-${run}`, `proxroll-reboot-${run}`, `proxroll-guest-101-${run}-3`],
   );
   assert.throws(() => upgradeUnitName('a run'), /not a run id/);

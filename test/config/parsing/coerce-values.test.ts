@@ -1,7 +1,7 @@
 /** Tests that unambiguous notations are accepted, and that ambiguous or meaningless ones are rejected with a suggestion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
+import { formatConfigProblem, parseConfigText } from '../../../src/config/load.ts';
 import { omitConfigSource } from '../without-source.ts';
 
 const household = `windows: ['sun 03:00-07:00']
@@ -126,11 +126,11 @@ const sameMeaning: readonly (readonly [text: string, ...others: readonly string[
 ];
 
 function meaning(text: string): unknown {
-  const loaded = loadConfig(text, 'c');
+  const loaded = parseConfigText(text, 'c');
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
-test('the household itself must be taken', () => assert.ok('config' in loadConfig(household, 'c')));
+test('the household itself must be taken', () => assert.ok('config' in parseConfigText(household, 'c')));
 
 for (const [plain, ...others] of sameMeaning)
   test(`all these must mean ${JSON.stringify(plain.trim())}: ${others.map((text) => JSON.stringify(text.trim())).join(', ')}`, () => {
@@ -211,7 +211,7 @@ for (const [plain, other, problem] of told)
   test(`${JSON.stringify(other.trim())} must be told with what to write`, () => {
     assert.ok(household.includes(plain));
     const line = household.slice(0, household.indexOf(plain)).split('\n').length;
-    const found = loadConfig(
+    const found = parseConfigText(
       household.replace(plain, () => other),
       'c',
     );

@@ -1,12 +1,12 @@
 /** Tests that unambiguous values are accepted, and that an invalid value is reported together with its correct form. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
+import { formatConfigProblem, parseConfigText } from '../../../src/config/load.ts';
 import { listSshMachines } from '../../../src/config/machine-settings.ts';
 import { omitConfigSource } from '../without-source.ts';
 
 function meaning(text: string): unknown {
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
@@ -42,7 +42,7 @@ test('another port of ssh must be used, whether it is a key of its own or stands
   const text = `guests: { patch: { 110: { name: a, ssh: 'admin@192.0.2.10:2222' }, 111: { name: b, ssh: 'root@[2001:db8::5]:2222' } } }
 machines: { nas: { kind: omv, host: 192.0.2.5, port: 2022 }, box: { kind: linux, host: 192.0.2.5 } }
 `;
-  const loaded = loadConfig(text, '/c.yaml');
+  const loaded = parseConfigText(text, '/c.yaml');
   assert.ok('config' in loaded, JSON.stringify(loaded));
   assert.deepEqual(
     listSshMachines(loaded.config).map(({ user, address, port }) => [user, address, port]),

@@ -4,7 +4,11 @@ import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import type { MachinePlan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { EvacuationMethod } from '../../../src/model/guests/evacuation-method.ts';
-import { chooseEarlyTurn, scheduleGuestsAroundNodes, selectGuestsPatchedBeforeNodes } from '../../../src/engine/machines/before-nodes.ts';
+import {
+  chooseGuestPatchModeBeforeNodes,
+  scheduleGuestsAroundNodes,
+  selectGuestsPatchedBeforeNodes,
+} from '../../../src/engine/machines/before-nodes.ts';
 import type { PlannedMachine } from '../../../src/engine/runtime.ts';
 
 const restarting = 'look upgrade restart prove';
@@ -35,37 +39,37 @@ const [first, second] = [container(120, ['libc6=2']), container(121, ['libc6=2']
 const nothingYet = { verified: [], failed: [] };
 
 test('gives a whole turn to a guest whose update another guest gets too', () => {
-  assert.equal(chooseEarlyTurn(first, [first, second], nothingYet), 'whole');
+  assert.equal(chooseGuestPatchModeBeforeNodes(first, [first, second], nothingYet), 'whole');
 });
 
 test('splits the turn once the update is verified', () => {
-  assert.equal(chooseEarlyTurn(second, [first, second], { verified: [first], failed: [] }), 'split');
+  assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [first], failed: [] }), 'split');
 });
 
 test('gives a whole turn to the next guest when the first one failed', () => {
-  assert.equal(chooseEarlyTurn(second, [first, second], { verified: [], failed: [first] }), 'whole');
+  assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [], failed: [first] }), 'whole');
 });
 
 test('splits the turn of a guest whose update no other guest gets', () => {
-  assert.equal(chooseEarlyTurn(first, [first, container(121, ['libc6=3', 'dbus=2'])], nothingYet), 'split');
+  assert.equal(chooseGuestPatchModeBeforeNodes(first, [first, container(121, ['libc6=3', 'dbus=2'])], nothingYet), 'split');
 });
 
 test('verifies a shared package that the first guest did not get', () => {
   const [one, other] = [container(121, ['libc6=2', 'containerd=2']), container(122, ['containerd=2'])];
-  assert.equal(chooseEarlyTurn(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
+  assert.equal(chooseGuestPatchModeBeforeNodes(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
 });
 
 test('splits the turn of an HA container, unless its update has only failed so far', () => {
   const ha = container(122, ['libc6=2'], underHa);
   const early = [first, second, ha];
-  assert.equal(chooseEarlyTurn(ha, early, nothingYet), 'split');
-  assert.equal(chooseEarlyTurn(ha, early, { verified: [], failed: [first] }), 'postponed');
-  assert.equal(chooseEarlyTurn(ha, early, { verified: [second], failed: [first] }), 'split');
+  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, nothingYet), 'split');
+  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, { verified: [], failed: [first] }), 'postponed');
+  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, { verified: [second], failed: [first] }), 'split');
 });
 
 test('never splits a turn that an earlier release planned', () => {
   const { precheck: _, ...old } = first;
-  assert.equal(chooseEarlyTurn(old, [old], nothingYet), 'whole');
+  assert.equal(chooseGuestPatchModeBeforeNodes(old, [old], nothingYet), 'whole');
 });
 
 test('puts HA containers after the guests that can verify their update', () => {

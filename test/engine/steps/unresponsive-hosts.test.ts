@@ -5,7 +5,7 @@ import type { RunEvent } from '../../../src/model/run/event.ts';
 import { ShellError, type ShellErrorKind } from '../../../src/ports/shell.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
 import {
-  reachableAgainMessage,
+  hostReachableAgainMessage,
   createUnresponsiveHostWarning,
   getUnresponsiveHostName,
   createUnresponsiveHostPause,
@@ -60,7 +60,7 @@ test('withdraws only the matching warning when the node responds again', async (
   const dark = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
   assert.ok(dark);
   const said: RunEvent[] = [dark, { ...dark, what: 'another thing' }];
-  await withdrawWarning(dark, reachableAgainMessage, { record: (event) => Promise.resolve(void said.push(event)) });
+  await withdrawWarning(dark, hostReachableAgainMessage, { record: (event) => Promise.resolve(void said.push(event)) });
   const { warnings } = toRunState([...untilReboot, ...said.map((event): TimedEvent => [800, event])]);
   assert.deepEqual(
     warnings.map(({ what }) => what),

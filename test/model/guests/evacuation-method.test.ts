@@ -6,9 +6,9 @@ import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import {
   getGuestPolicy,
-  needsTargetNode,
+  evacuationNeedsTargetNode,
   mustLeaveBeforeReboot,
-  chooseMethodForPolicy,
+  chooseEvacuationMethodForPolicy,
   type EvacuationMethod,
   type GuestPolicy,
 } from '../../../src/model/guests/evacuation-method.ts';
@@ -45,12 +45,12 @@ const ways: readonly [obligation: string, policy: GuestPolicy, guest: GuestFacts
   ['where HA is not in use nobody is managed', 'migrate', haGuest, usual, 'live-migration'],
 ];
 for (const [obligation, policy, who, where, way] of ways)
-  test(obligation, () => assert.equal(chooseMethodForPolicy(policy, who, where), way));
+  test(obligation, () => assert.equal(chooseEvacuationMethodForPolicy(policy, who, where), way));
 
 test('neither evacuates nor migrates a guest whose policy is leave', () => {
   assert.equal(mustLeaveBeforeReboot(guest(101), usual, config({ guests: { default: 'leave' } })), false);
   assert.equal(mustLeaveBeforeReboot(guest(101), usual, config()), true);
-  assert.equal(needsTargetNode('leave'), false);
+  assert.equal(evacuationNeedsTargetNode('leave'), false);
 });
 
 test('ignores any tag that has no policy', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   describePlanDifferences,
-  differsInPackagesOnly,
-  matchesPlan,
+  plansDifferOnlyInPackages,
+  referenceMatchesPlan,
   diffPlans,
   computePlanDigest,
 } from '../../../src/model/plan/plan-facts.ts';
@@ -148,7 +148,7 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packa
 for (const [change, plan, result] of variants)
   test(`counts ${change} as a difference in ${result}`, () => {
     assert.equal(computePlanDigest(plan) === computePlanDigest(variant()), result === 'nothing');
-    assert.equal(differsInPackagesOnly(variant(), plan), result !== 'more than packages');
+    assert.equal(plansDifferOnlyInPackages(variant(), plan), result !== 'more than packages');
   });
 
 const withMachine = (machine: MachinePlan) => buildTestPlan({ machines: [machine] });
@@ -179,14 +179,14 @@ const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothi
 for (const [change, before, after, result] of pairs)
   test(`counts ${change} as a difference in ${result}`, () => {
     assert.equal(computePlanDigest(before) === computePlanDigest(after), result === 'nothing');
-    assert.equal(differsInPackagesOnly(before, after), result !== 'more than packages');
+    assert.equal(plansDifferOnlyInPackages(before, after), result !== 'more than packages');
   });
 
 test('matches a plan by its digest, or by the plan that an earlier release saved under another digest', () => {
-  assert.equal(matchesPlan({ digest: 'e1ff2239af0f' }, buildTestPlan()), true);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, buildTestPlan()), true);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2' }, buildTestPlan()), false);
-  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, fullPlan), false);
+  assert.equal(referenceMatchesPlan({ digest: 'e1ff2239af0f' }, buildTestPlan()), true);
+  assert.equal(referenceMatchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, buildTestPlan()), true);
+  assert.equal(referenceMatchesPlan({ digest: '6997dc66aed2' }, buildTestPlan()), false);
+  assert.equal(referenceMatchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, fullPlan), false);
 });
 
 test('gives the unrounded form of a difference for the JSON output', () => {
@@ -203,7 +203,7 @@ test('accepts a machine without steps', () => {
 });
 
 test('treats a plan without machines like one with an empty list of them', () => {
-  assert.equal(differsInPackagesOnly(buildTestPlan(), buildTestPlan({ machines: [] })), true);
+  assert.equal(plansDifferOnlyInPackages(buildTestPlan(), buildTestPlan({ machines: [] })), true);
 });
 
 test('describes up to five differences and counts the rest', () => {

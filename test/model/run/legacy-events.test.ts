@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getBootedKernel, getGuestStayReason, wasNodeGivenUp } from '../../../src/model/run/event.ts';
+import { getBootedKernel, getGuestStayReason, wasNodeSkippedAfterFailedDrain } from '../../../src/model/run/event.ts';
 
 const kernels: readonly [step: string, detail: string | undefined, kernel: string | undefined][] = [
   ['pve/pve2/reboot', 'kernel 6.17.4-2-pve', '6.17.4-2-pve'],
@@ -24,6 +24,6 @@ for (const [what, stays] of warnings)
 
 test('reads which nodes were given up from a journal of 0.1.0', () => {
   const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false } as const;
-  assert.equal(wasNodeGivenUp({ ...done, left: ['given up: vm 101 cannot leave'] }), true);
-  assert.equal(wasNodeGivenUp({ ...done, left: ['a reboot is due'] }), false);
+  assert.equal(wasNodeSkippedAfterFailedDrain({ ...done, left: ['given up: vm 101 cannot leave'] }), true);
+  assert.equal(wasNodeSkippedAfterFailedDrain({ ...done, left: ['a reboot is due'] }), false);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeUpToDateReason } from '../../../src/model/plan/plan.ts';
 import { formatGuestInterruption, formatGuestLocation, computeMigrationTotals } from '../../../src/report/run-report/guest-history.ts';
-import { listUnfinishedWork, formatPlannedTurn } from '../../../src/report/run-report/sections.ts';
+import { listUnfinishedWork, formatPlannedNodeUpdate } from '../../../src/report/run-report/sections.ts';
 import { formatRunReport } from '../../../src/report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../../src/report/run-report/run-report.ts';
 import { formatRunStatus } from '../../../src/report/status/status.ts';
@@ -67,9 +67,9 @@ test('a reboot that was held back at its gates must not be called ordered, until
 
 test('a guest that was to go down must not be told as one to move', () => {
   const planned = { packages: 2, rebootReasons: [], guests: 3, guestsGoingDown: 1 };
-  assert.equal(formatPlannedTurn({ planned }), '2 packages, no reboot, 2 guests to move, 1 to shut down');
-  assert.equal(formatPlannedTurn({ planned: { ...planned, guestsGoingDown: 3 } }), '2 packages, no reboot, 3 guests to shut down');
-  assert.equal(formatPlannedTurn({ planned: { ...planned, guestsGoingDown: 0 } }), '2 packages, no reboot, 3 guests to move');
+  assert.equal(formatPlannedNodeUpdate({ planned }), '2 packages, no reboot, 2 guests to move, 1 to shut down');
+  assert.equal(formatPlannedNodeUpdate({ planned: { ...planned, guestsGoingDown: 3 } }), '2 packages, no reboot, 3 guests to shut down');
+  assert.equal(formatPlannedNodeUpdate({ planned: { ...planned, guestsGoingDown: 0 } }), '2 packages, no reboot, 3 guests to move');
   assert.equal(report(untilPaused).nodes[0]?.planned?.guestsGoingDown, 0);
 });
 

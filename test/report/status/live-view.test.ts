@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderLiveFrame } from '../../../src/report/status/live-frame.ts';
-import { LiveView, createRunView, type RunView } from '../../../src/cli/live-view.ts';
+import { renderLiveViewFrame } from '../../../src/report/status/live-frame.ts';
+import { LiveRunView, createRunView, type RunView } from '../../../src/cli/live-view.ts';
 import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
 import {
   at,
@@ -28,7 +28,7 @@ function play(view: RunView, told: readonly TimedEvent[]): void {
 
 function shown(told: readonly TimedEvent[], seconds: number, columns: number, rows = 24): readonly string[] {
   const terminal = new FakeTerminal({ columns, rows });
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   play(view, told);
   view.setEarlierRuns([toRunState(untilFinished)]);
   view.tick(at(seconds));
@@ -103,7 +103,7 @@ test('what earlier runs took must decide when this one should end', () => {
     event.type === 'step.done' && event.step === 'pve/pve2/reboot' ? { ...event, tookMs: 1200_000 } : event,
   ]);
   const terminal = new FakeTerminal({ columns: 80 });
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   play(view, untilReboot);
   view.tick(at(260));
   assert.match(terminal.screen().join('\n'), /^end time not estimated yet$/m);
@@ -150,7 +150,11 @@ test('no frame must ever be wider or higher than the screen', () => {
   for (const told of [[began], untilReboot, untilPaused, untilFinished, many])
     for (const columns of [20, 40, 41, 59, 60, 61, 80, 132])
       for (const rows of [5, 10, 13, 24, 50]) {
-        const frame = renderLiveFrame(toRunState(told), Array<string>(9).fill('x'.repeat(200)), at(300), { columns, rows, colour: false });
+        const frame = renderLiveViewFrame(toRunState(told), Array<string>(9).fill('x'.repeat(200)), at(300), {
+          columns,
+          rows,
+          colour: false,
+        });
         assert.ok(frame.length <= Math.max(3, rows - 1), `${columns}x${rows}: ${frame.length} lines`);
         assert.ok(
           frame.every((line) => line.length < columns),
@@ -161,7 +165,7 @@ test('no frame must ever be wider or higher than the screen', () => {
 
 test('a cluster higher than the screen must say how many nodes are not shown', () => {
   const tracks = Array.from({ length: 64 }, (_, index) => track(`pve${index}`));
-  const frame = renderLiveFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]]), [], at(300), {
+  const frame = renderLiveViewFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]]), [], at(300), {
     columns: 80,
     rows: 24,
     colour: false,
@@ -171,7 +175,7 @@ test('a cluster higher than the screen must say how many nodes are not shown', (
 
 test('a terminal made narrower must be cleared of the lines it broke', () => {
   const terminal = new FakeTerminal({ columns: 80 });
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   play(view, untilReboot);
   const wide = terminal.screen().length;
   terminal.written = '';
@@ -182,7 +186,7 @@ test('a terminal made narrower must be cleared of the lines it broke', () => {
 
 test('on a screen of its own each frame must begin at the top, wherever the cursor was left', () => {
   const terminal = Object.assign(new FakeTerminal(), { hasAlternateScreen: true });
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   play(view, untilReboot);
   terminal.written = '';
   terminal.resize(40);
@@ -191,7 +195,7 @@ test('on a screen of its own each frame must begin at the top, wherever the curs
 
 test('a frame that is as it was must not be written again', () => {
   const terminal = new FakeTerminal();
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   play(view, untilReboot);
   view.tick(at(260));
   const before = terminal.written;
@@ -201,7 +205,7 @@ test('a frame that is as it was must not be written again', () => {
 
 test('a view that has ended must no longer listen to the terminal', () => {
   const terminal = new FakeTerminal();
-  const view = new LiveView(terminal);
+  const view = new LiveRunView(terminal);
   assert.equal(terminal.listeners, 1);
   view.end();
   assert.equal(terminal.listeners, 0);
@@ -210,8 +214,8 @@ test('a view that has ended must no longer listen to the terminal', () => {
 test('colour must come only where the terminal wants it', () => {
   const coloured = new FakeTerminal({ colour: true });
   const plain = new FakeTerminal({ colour: false });
-  play(new LiveView(coloured), untilReboot);
-  play(new LiveView(plain), untilReboot);
+  play(new LiveRunView(coloured), untilReboot);
+  play(new LiveRunView(plain), untilReboot);
   assert.match(coloured.written, /\u001b\[36m/);
   assert.doesNotMatch(plain.written, /\u001b\[\d+m/);
   assert.deepEqual(coloured.screen(), plain.screen());

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findFailureCause } from '../../../src/clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../../src/clients/core/failure-cause.ts';
 import type { Argv } from '../../../src/ports/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { readRecording } from '../../recorded.ts';
@@ -44,5 +44,5 @@ test('the cause of a failed migration can be found in the journal of its unit', 
   });
   assert.equal(journal.filter((line) => line === 'migration aborted').length, 2);
   assert.match(journal.at(-3) ?? '', /^<root@pam> end task UPID:pve2:.*:qmigrate:102:root@pam: migration aborted$/);
-  assert.equal(findFailureCause(journal.join('\n')), 'guest agent refuses');
+  assert.equal(findFailureCauseInLog(journal.join('\n')), 'guest agent refuses');
 });

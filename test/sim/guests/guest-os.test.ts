@@ -7,7 +7,7 @@ import {
   bootIdQuery,
   osCodenameQuery,
   nodeFileSystemsQuery,
-  memoryQuery,
+  hostMemoryQuery,
   rebootRequiredPackagesQuery,
 } from '../../../src/clients/linux/host.ts';
 import { needrestartQuery } from '../../../src/stages/pve/clients/boot/needrestart.ts';
@@ -48,7 +48,7 @@ test('the pending packages of a container and of a VM must be read by the client
           installed: installedPackagesQuery,
           bootId: bootIdQuery,
           release: osCodenameQuery,
-          memory: memoryQuery,
+          memory: hostMemoryQuery,
           room: nodeFileSystemsQuery,
           reboot: rebootRequiredPackagesQuery,
           failed: failedUnitsQuery,

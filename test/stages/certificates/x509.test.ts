@@ -5,7 +5,7 @@ import {
   findKeyPairProblem,
   findCertificateProblems,
   isSelfSignedCertificate,
-  getRenewalReason,
+  getCertificateRenewalReason,
 } from '../../../src/stages/certificates/x509.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { createCertificateAuthority, issueSimCertificate, derivePrivateKey, derivePublicKey } from '../../../sim/services/tls/x509.ts';
@@ -119,11 +119,11 @@ test('reports an unusable key without quoting it', () => {
 test('renews a certificate when a third of its lifetime is left, and not before', () => {
   const [own] = parseCertificateChain(certificate) ?? [];
   const lifeMs = life.untilMs - life.fromMs;
-  assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
-  assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current one expires in 132 days');
-  assert.equal(getRenewalReason(own, names, life.untilMs), 'the certificate expired on 2028-01-09');
-  assert.equal(getRenewalReason(own, ['web.example.org'], nowMs), 'the certificate is not valid for web.example.org');
-  assert.equal(getRenewalReason(undefined, names, nowMs), 'none is installed yet');
+  assert.equal(getCertificateRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
+  assert.equal(getCertificateRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current one expires in 132 days');
+  assert.equal(getCertificateRenewalReason(own, names, life.untilMs), 'the certificate expired on 2028-01-09');
+  assert.equal(getCertificateRenewalReason(own, ['web.example.org'], nowMs), 'the certificate is not valid for web.example.org');
+  assert.equal(getCertificateRenewalReason(undefined, names, nowMs), 'none is installed yet');
 });
 
 test('treats only a self-signed certificate as a root', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  planCleanUp,
-  removesExactly,
+  planPackageCleanUp,
+  removesOnlyGivenPackages,
   type KernelInventory,
-  type RemovalSimulator,
+  type AptRemovalSimulator,
   type KernelRetentionInput,
 } from '../../../src/stages/debian/kernel-retention.ts';
 
@@ -22,7 +22,7 @@ const defaults: KernelRetentionInput = { scope: 'autoremove', kernels: inventory
 const kernels = (more: Partial<KernelInventory>) => ({ kernels: { ...inventory, ...more } });
 
 /** An apt in which each key of `depends` needs its value. */
-function apt(unused: readonly string[], depends: Readonly<Record<string, string>> = {}): RemovalSimulator {
+function apt(unused: readonly string[], depends: Readonly<Record<string, string>> = {}): AptRemovalSimulator {
   return {
     autoremove: (kept) => Promise.resolve(removing(...unused.filter((name) => !kept.some((one) => one === name || depends[one] === name)))),
     remove: (names) => Promise.resolve(removing(...names)),
@@ -86,12 +86,12 @@ const cases: readonly (readonly [
 for (const [title, input, removes, keeps] of cases)
   test(title, async () => {
     const unused = [...keeps, ...removes];
-    assert.deepEqual(await planCleanUp(unused, { ...defaults, ...input }, apt(unused)), { removes, keeps });
+    assert.deepEqual(await planPackageCleanUp(unused, { ...defaults, ...input }, apt(unused)), { removes, keeps });
   });
 
 test('leaves other packages alone if only kernels are cleaned up', async () => {
   const unused = ['liblzo2-2', image('6.14.8-2')];
-  assert.deepEqual(await planCleanUp(unused, { ...defaults, scope: 'kernels' }, apt(unused)), {
+  assert.deepEqual(await planPackageCleanUp(unused, { ...defaults, scope: 'kernels' }, apt(unused)), {
     removes: ['proxmox-kernel-6.14.8-2-pve-signed'],
     keeps: [],
   });
@@ -99,7 +99,7 @@ test('leaves other packages alone if only kernels are cleaned up', async () => {
 
 test('keeps the kernel that a kept meta package needs, and then its headers', async () => {
   const unused = ['proxmox-kernel-6.14', image('6.14.11-4'), headers('6.14.11-4'), 'liblzo2-2'];
-  assert.deepEqual(await planCleanUp(unused, defaults, apt(unused, { 'proxmox-kernel-6.14': image('6.14.11-4') })), {
+  assert.deepEqual(await planPackageCleanUp(unused, defaults, apt(unused, { 'proxmox-kernel-6.14': image('6.14.11-4') })), {
     removes: ['liblzo2-2'],
     keeps: ['proxmox-kernel-6.14', 'proxmox-kernel-6.14.11-4-pve-signed', 'proxmox-headers-6.14.11-4-pve'],
   });
@@ -107,18 +107,18 @@ test('keeps the kernel that a kept meta package needs, and then its headers', as
 
 test('removes nothing if apt would remove more than was chosen', async () => {
   const greedy = { ...apt(['a']), remove: () => Promise.resolve(removing('a', 'proxmox-ve')) };
-  assert.deepEqual(await planCleanUp(['a'], defaults, greedy), { removes: [], keeps: ['a'] });
+  assert.deepEqual(await planPackageCleanUp(['a'], defaults, greedy), { removes: [], keeps: ['a'] });
 });
 
 test('runs no simulation if nothing is unused', async () => {
   const unreachable = { autoremove: () => assert.fail('autoremove'), remove: () => assert.fail('remove') };
-  assert.deepEqual(await planCleanUp([], defaults, unreachable), { removes: [], keeps: [] });
+  assert.deepEqual(await planPackageCleanUp([], defaults, unreachable), { removes: [], keeps: [] });
 });
 
 test('accepts only a removal of exactly the chosen packages', () => {
-  assert.equal(removesExactly(removing('a', 'b'), ['b', 'a']), true);
-  assert.equal(removesExactly(removing('a', 'b'), ['a']), false);
-  assert.equal(removesExactly(removing('a'), ['a', 'b']), false);
-  assert.equal(removesExactly(removing('a', 'c'), ['a', 'b']), false);
-  assert.equal(removesExactly({ ...removing('a'), changes: [{ name: 'c', to: '1', origin: '' }] }, ['a']), false);
+  assert.equal(removesOnlyGivenPackages(removing('a', 'b'), ['b', 'a']), true);
+  assert.equal(removesOnlyGivenPackages(removing('a', 'b'), ['a']), false);
+  assert.equal(removesOnlyGivenPackages(removing('a'), ['a', 'b']), false);
+  assert.equal(removesOnlyGivenPackages(removing('a', 'c'), ['a', 'b']), false);
+  assert.equal(removesOnlyGivenPackages({ ...removing('a'), changes: [{ name: 'c', to: '1', origin: '' }] }, ['a']), false);
 });

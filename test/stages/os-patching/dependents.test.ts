@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { findAddressClaims, findMachineDependents, excludeOtherMachinesAddresses } from '../../../src/stages/os-patching/dependents.ts';
+import {
+  splitOwnAndDisputedAddresses,
+  findMachineDependents,
+  excludeOtherMachinesAddresses,
+} from '../../../src/stages/os-patching/dependents.ts';
 import { guest, volume } from '../../builders.ts';
 
 const place = { name: 'nas', addresses: ['192.0.2.5'], isDnsServer: false };
@@ -49,7 +53,7 @@ test('ignores an address that the configuration assigns to another machine', () 
 });
 
 test('assigns an address that two machines claim to neither', () => {
-  assert.deepEqual(findAddressClaims({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]), {
+  assert.deepEqual(splitOwnAndDisputedAddresses({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]), {
     own: ['192.0.2.5'],
     disputed: [{ address: '192.0.2.9', by: 'other' }],
   });

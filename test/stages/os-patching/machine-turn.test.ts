@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { suggestGuestAccessFix } from '../../../src/stages/os-patching/inspect-machine.ts';
-import { diffBaselines } from '../../../src/stages/os-patching/verification/baseline.ts';
-import { filterPackagesNeedingRestart, listMachineRestartReasons, planMachineTurn } from '../../../src/stages/os-patching/plan-machine.ts';
+import { diffMachineBaselines } from '../../../src/stages/os-patching/verification/baseline.ts';
+import {
+  filterPackagesNeedingRestart,
+  listMachineRestartReasons,
+  planMachinePatching,
+} from '../../../src/stages/os-patching/plan-machine.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders.ts';
 
@@ -17,14 +21,14 @@ test('restarts only for packages that need it, and never restarts a container fo
 test('reports missing items and unreadable lists, but not new items', () => {
   const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
   const nothing = { regressions: [], beyondRollback: [], notAutostarted: [] };
-  assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
+  assert.deepEqual(diffMachineBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
   const lasting = ['failed b.service'];
-  assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
+  assert.deepEqual(diffMachineBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
     ...nothing,
     regressions: ['service b.service is not running', 'b.service has failed'],
   });
-  assert.deepEqual(diffBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
-  assert.deepEqual(diffBaselines(before, { services: before.services, failed: before.failed }), {
+  assert.deepEqual(diffMachineBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
+  assert.deepEqual(diffMachineBaselines(before, { services: before.services, failed: before.failed }), {
     ...nothing,
     beyondRollback: ['the list of ports can no longer be read'],
   });
@@ -40,7 +44,7 @@ test('does not count an item that was started by hand as a regression', () => {
     lasting: [],
   };
   const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
-  const { regressions, beyondRollback, notAutostarted } = diffBaselines(before, now, { disks: (name) => `not so: ${name}` });
+  const { regressions, beyondRollback, notAutostarted } = diffMachineBaselines(before, now, { disks: (name) => `not so: ${name}` });
   assert.deepEqual(regressions, []);
   assert.deepEqual(beyondRollback, ['not so: sda calls itself healthy']);
   assert.deepEqual(notAutostarted, [
@@ -50,7 +54,7 @@ test('does not count an item that was started by hand as a regression', () => {
     'fwupd-refresh.service has failed',
   ]);
   const { lasting: _, ...ofEarlierRelease } = before;
-  assert.deepEqual(diffBaselines(ofEarlierRelease, now).regressions, []);
+  assert.deepEqual(diffMachineBaselines(ofEarlierRelease, now).regressions, []);
 });
 
 test('needs a restart for packages installed since boot, except for a kernel in a container', () => {
@@ -76,7 +80,7 @@ test('notes side effects in the plan, and adds the guest agent only with a resta
   const found = { tool: 'apt', kernels: [], snapshot: false, needed: [], wave: undefined, lacksAgent: true, isUnattended: true } as const;
   const machine = { title: 'vm 120 (web)', name: 'web', settings: { snapshot: false as const, checks: [] } };
   const noteOf = (name: string) =>
-    planMachineTurn('guests', machine, { ...found, pending: packageSet(name), restart: [] }, createOsPatchingHandlers())?.note;
+    planMachinePatching('guests', machine, { ...found, pending: packageSet(name), restart: [] }, createOsPatchingHandlers())?.note;
   assert.equal(noteOf('nginx'), 'unattended-upgrades also installs updates on this machine');
   assert.equal(noteOf('libc6'), 'the guest agent will be installed; unattended-upgrades also installs updates on this machine');
 });

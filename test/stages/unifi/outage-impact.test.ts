@@ -4,7 +4,7 @@ import { listDownstreamDevices, sortDownstreamFirst, listUplinkChain } from '../
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { assessDeviceOutage } from '../../../src/stages/unifi/outage-impact.ts';
-import type { NetworkTopology, NodeCabling } from '../../../src/stages/unifi/topology.ts';
+import type { NetworkTopology, NodeNetworkLinks } from '../../../src/stages/unifi/topology.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { guest, storage, volume } from '../../builders.ts';
 
@@ -21,7 +21,7 @@ const devices: NetworkTopology['devices'] = [
 
 /** @param places For each node, the device of each corosync link, or `-` for a link that this controller does not know. */
 function network(places: Readonly<Record<string, readonly string[]>>, others: NetworkTopology['wired'] = []): NetworkTopology {
-  const nodes = Object.entries(places).map(([name, at]): NodeCabling => {
+  const nodes = Object.entries(places).map(([name, at]): NodeNetworkLinks => {
     const links = at.map((_, link) => `${name}.${link}`);
     const interfaces = links.map((mac, link) => ({ mac, networks: [`192.0.${2 + link}.${10 + name.charCodeAt(0)}/24`] }));
     return { name, votes: 1, interfaces, links };

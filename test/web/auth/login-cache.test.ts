@@ -1,7 +1,7 @@
 /** Proxmox VE must not be kept busy through the page, and whoever it has confirmed must not suffer from strangers or from its upgrade. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cacheLogins } from '../../../src/web/auth/login-cache.ts';
+import { createCachingLoginVerifier } from '../../../src/web/auth/login-cache.ts';
 import { verifyLogin } from '../../../src/web/auth/login.ts';
 import { HttpRequestError, type Http, type HttpResponse } from '../../../src/ports/http.ts';
 import { createTicket } from '../fake-proxmox-login.ts';
@@ -16,7 +16,7 @@ function logins() {
   const clock = { now: () => nowMs, elapsed: () => nowMs };
   const http: Http = { send: ({ url }) => (url.includes('/cluster/resources') ? Promise.resolve(noGuests) : ((asked += 1), answer())) };
   const listResources = () => Promise.resolve({ nodes: [], guests: [] });
-  const loginOf = cacheLogins(clock, (ticket, from) => verifyLogin({ http, clock }, ticket, from, listResources));
+  const loginOf = createCachingLoginVerifier(clock, (ticket, from) => verifyLogin({ http, clock }, ticket, from, listResources));
   return {
     kindOf: async (name: string, from = '192.0.2.7') => (await loginOf(createTicket(name, nowMs - (nowMs % 10_000_000)), from)).kind,
     pass: (ms: number) => (nowMs += ms),

@@ -3,16 +3,16 @@ import { test } from 'node:test';
 import {
   findMissingPrivileges,
   formatMissingPrivileges,
-  getVisibility,
-  hasLostVisibility,
+  getClusterVisibility,
+  hasLostAuditPrivileges,
   mayAuditGuest,
   mayAuditNode,
   resolvePermissions,
-  type PermissionDump,
+  type PvePermissionsByPath,
   type AccountPermissions,
 } from '../../../src/web/auth/permissions.ts';
 import type { PermissionScope } from '../../../src/web/auth/scope.ts';
-import type { PageAction } from '../../../src/web/page-actions.ts';
+import type { WebUiAction } from '../../../src/web/page-actions.ts';
 
 const resources = {
   nodes: ['pve1', 'pve2'],
@@ -23,7 +23,7 @@ const resources = {
 };
 
 const both = { 'Sys.Audit': true, 'Sys.PowerMgmt': true };
-const resolutions: readonly (readonly [title: string, dump: PermissionDump, auditable: readonly number[], expected: unknown])[] = [
+const resolutions: readonly (readonly [title: string, dump: PvePermissionsByPath, auditable: readonly number[], expected: unknown])[] = [
   ['no privileges', {}, [], { pve1: [], pve2: [], 101: [], 102: [], everyNode: [], everyGuest: [] }],
   [
     'propagated privileges',
@@ -132,7 +132,7 @@ for (const [held, visibility, nodes, guests] of [
     const permissions = grant(held);
     assert.deepEqual(
       [
-        getVisibility(permissions),
+        getClusterVisibility(permissions),
         ['pve1', 'pve2', 'removed'].filter((node) => mayAuditNode(permissions, node)),
         [101, 102, 999].filter((vmid) => mayAuditGuest(permissions, vmid)),
       ],
@@ -149,16 +149,16 @@ for (const [title, before, now, expected] of [
   ['one guest is lost', auditsEach, { ...auditsEach, 102: '' }, true],
 ] as const)
   test(`reports ${expected ? 'lost' : 'unchanged'} visibility when ${title}`, () =>
-    assert.equal(hasLostVisibility(grant(before), grant(now)), expected));
+    assert.equal(hasLostAuditPrivileges(grant(before), grant(now)), expected));
 
-const missingOf = (permissions: AccountPermissions, action: PageAction['wish'], scope: PermissionScope) =>
+const missingOf = (permissions: AccountPermissions, action: WebUiAction['wish'], scope: PermissionScope) =>
   findMissingPrivileges(permissions, action, scope).map(({ on, privileges }) => `${on}: ${privileges.join(' ')}`);
 
 const manageNode = 'Sys.Audit Sys.PowerMgmt Sys.Modify';
 const moveGuest = 'VM.Audit VM.PowerMgmt VM.Migrate';
 const patchGuest = `${moveGuest} VM.Snapshot VM.Console VM.GuestAgent.Unrestricted`;
 
-const required: Readonly<Record<Exclude<PageAction['wish'], 'resources'>, readonly [node: string, guest: string]>> = {
+const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources'>, readonly [node: string, guest: string]>> = {
   facts: ['Sys.Audit', 'VM.Audit'],
   pause: ['Sys.Audit Sys.PowerMgmt', 'VM.Audit VM.PowerMgmt'],
   look: [manageNode, 'VM.Audit'],
@@ -172,7 +172,7 @@ const required: Readonly<Record<Exclude<PageAction['wish'], 'resources'>, readon
   cancel: [manageNode, patchGuest],
 };
 
-for (const [action, [node, guest]] of Object.entries(required) as [PageAction['wish'], readonly [string, string]][])
+for (const [action, [node, guest]] of Object.entries(required) as [WebUiAction['wish'], readonly [string, string]][])
   test(`requires exactly its privileges to ${action} on the whole cluster`, () => {
     assert.deepEqual(missingOf(grant({}), action, 'cluster'), [
       `every node (/nodes, propagated): ${node}`,
@@ -189,7 +189,7 @@ const nothing = { nodes: [], guests: [], patchedGuests: [] };
 const onPve1: PermissionScope = { ...nothing, nodes: ['pve1'] };
 const patches = (kind: 'lxc' | 'qemu'): PermissionScope => ({ ...nothing, patchedGuests: [{ kind, vmid: 102 }] });
 
-const decisions: readonly (readonly [string, Parameters<typeof grant>[0], PageAction['wish'], PermissionScope, readonly string[]])[] = [
+const decisions: readonly (readonly [string, Parameters<typeof grant>[0], WebUiAction['wish'], PermissionScope, readonly string[]])[] = [
   ['allows a run on the only node and guest that the account manages', { pve1: manageNode, 101: moveGuest }, 'start', onPve1, []],
   [
     'refuses the same account a run on the whole cluster',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MachinePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
-import { getPlanScope, getRunScope } from '../../../src/web/auth/scope.ts';
+import { getPlanPermissionScope, getRunPermissionScope } from '../../../src/web/auth/scope.ts';
 import { began, plan, toRunState, track, untilPaused } from '../../report/run-fixtures.ts';
 
 const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
@@ -27,7 +27,7 @@ for (const [title, given, expected] of [
   ['a plan of one guest', { ...empty, machines: [container] }, { nodes: [], guests: [401], patchedGuests: [{ kind: 'lxc', vmid: 400 }] }],
   ['a plan with a machine that is not a guest', { ...plan, machines: [container, machine({})] }, 'cluster'],
 ] as const)
-  test(`finds the scope of ${title}`, () => assert.deepEqual(getPlanScope(given), expected));
+  test(`finds the scope of ${title}`, () => assert.deepEqual(getPlanPermissionScope(given), expected));
 
 const paused = toRunState(untilPaused);
 const pause = { atMs: 0, what: '', seen: '', next: '' };
@@ -44,4 +44,4 @@ for (const [title, state, expected] of [
   ['a run that will make a new plan', { ...onPve1, paused: { ...pause, code: 'window.closed' } }, 'cluster'],
   ['a run that keeps its approved plan', { ...onPve1, approved: 'abc', paused: { ...pause, code: 'window.closed' } }, withGuests()],
 ] as const)
-  test(`finds the scope of ${title}`, () => assert.deepEqual(getRunScope(state), expected));
+  test(`finds the scope of ${title}`, () => assert.deepEqual(getRunPermissionScope(state), expected));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
-import { extractTicket, formatCookieHeader, parseTicket } from '../../../src/web/auth/ticket.ts';
+import { extractPveTicketFromCookies, formatPveTicketCookieHeader, parsePveTicket } from '../../../src/web/auth/ticket.ts';
 
 /** The time in the tickets below is 16 s. */
 const nowMs = 16_000;
@@ -20,19 +20,20 @@ for (const [cookie, expected] of [
   [`PVEAuthCookie=PVE:root@pam:00000010::${'x'.repeat(4096)}`, 'none'],
   ['other=1', 'none'],
 ] as const)
-  test(`reads the cookie ${cookie.slice(0, 70)}`, () => assert.deepEqual(parseTicket(extractTicket(cookie) ?? '', nowMs), expected));
+  test(`reads the cookie ${cookie.slice(0, 70)}`, () =>
+    assert.deepEqual(parsePveTicket(extractPveTicketFromCookies(cookie) ?? '', nowMs), expected));
 
 test('accepts a ticket for two hours', () => {
-  assert.deepEqual(parseTicket('PVE:root@pam:00000010::x', 7_216_000), { user: 'root@pam' });
-  assert.equal(parseTicket('PVE:root@pam:00000010::x', 7_216_001), 'over');
+  assert.deepEqual(parsePveTicket('PVE:root@pam:00000010::x', 7_216_000), { user: 'root@pam' });
+  assert.equal(parsePveTicket('PVE:root@pam:00000010::x', 7_216_001), 'over');
 });
 
 test('passes any bytes on unchanged, in a header that they cannot break out of', () => {
   const random = new SeededRandom(1).stream('tickets');
   for (let round = 0; round < 500; round++) {
     const ticket = String.fromCharCode(...Array.from({ length: 1 + (round % 40) }, () => random.int(256)));
-    const header = formatCookieHeader(ticket);
+    const header = formatPveTicketCookieHeader(ticket);
     assert.match(header, /^__Host-PVEAuthCookie=[\w.%-]+; PVEAuthCookie=[\w.%-]+$/);
-    assert.equal(extractTicket(header), ticket);
+    assert.equal(extractPveTicketFromCookies(header), ticket);
   }
 });

@@ -5,9 +5,9 @@
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { HaRule, ResourceMappingFacts } from '../../../model/cluster/cluster-state.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
-import { splitSortedList } from '../../core/lenient-json.ts';
+import { splitAndSortList } from '../../core/lenient-json.ts';
 import { groupGrepLinesByFile } from './pmxcfs.ts';
-import { rawQuery, unparsableOutput, type Query } from '../../core/query.ts';
+import { rawQuery, createUnparsableOutputError, type Query } from '../../core/query.ts';
 import { isSharedStorageType, type StorageConfig } from '../pvesh.ts';
 
 export interface ReplicationJob {
@@ -58,7 +58,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
   (result, source, fail) => {
     const texts = groupGrepLinesByFile(result.stdout, source);
     if (result.exitCode > 2 || (result.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
-    if (!texts.has('.vmlist')) throw unparsableOutput(source, 'the guest list', result.stdout);
+    if (!texts.has('.vmlist')) throw createUnparsableOutputError(source, 'the guest list', result.stdout);
     const sections = (file: string) => parseSections(texts.get(file) ?? []);
     const option = (name: string) =>
       (texts.get('datacenter.cfg') ?? []).map((line) => /^(\w+):\s*(\S+)/.exec(line)).find((found) => found?.[1] === name)?.[2];
@@ -132,7 +132,7 @@ function parseReplicationJob(section: Section): readonly ReplicationJob[] {
 
 function parseHaRule(section: Section): readonly HaRule[] {
   if (isSet(section, 'disable')) return [];
-  const services = splitSortedList(getValue(section, 'resources'));
+  const services = splitAndSortList(getValue(section, 'resources'));
   if (section.type === 'node-affinity')
     return [{ kind: 'node-affinity', id: section.id, services, ...parseNodeList(section), strict: isSet(section, 'strict') }];
   const affinity = getValue(section, 'affinity');
@@ -143,7 +143,7 @@ function parseHaRule(section: Section): readonly HaRule[] {
 
 /** In a list such as `pve1:2,pve2`, the number after the colon is the node's priority. */
 function parseNodeList(section: Section): { readonly nodes: readonly string[]; readonly priorities?: Readonly<Record<string, number>> } {
-  const entries = splitSortedList(getValue(section, 'nodes')).map((entry) => entry.split(':'));
+  const entries = splitAndSortList(getValue(section, 'nodes')).map((entry) => entry.split(':'));
   const priorities = Object.fromEntries(entries.flatMap(([name = '', number]) => (number === undefined ? [] : [[name, Number(number)]])));
   return { nodes: entries.map(([name = '']) => name), ...(Object.keys(priorities).length === 0 ? {} : { priorities }) };
 }
@@ -200,13 +200,13 @@ function parseStorages(sections: readonly Section[]): readonly StorageConfig[] |
   return all
     .map((section): StorageConfig => {
       const { id, type } = section;
-      const nodes = id === 'local' ? [] : splitSortedList(getValue(section, 'nodes'));
+      const nodes = id === 'local' ? [] : splitAndSortList(getValue(section, 'nodes'));
       return {
         storage: id,
         plugin: type,
         shared: isSet(section, 'shared') || isSharedStorageType(type),
         enabled: !isSet(section, 'disable'),
-        content: splitSortedList(getValue(section, 'content') ?? defaultContentByType[type]?.join()),
+        content: splitAndSortList(getValue(section, 'content') ?? defaultContentByType[type]?.join()),
         ...(nodes.length === 0 ? {} : { nodes }),
       };
     })

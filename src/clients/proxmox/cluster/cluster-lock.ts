@@ -3,9 +3,16 @@
  * names the node that holds it. This module only runs the commands; the engine decides when to lock.
  */
 import { z } from 'zod';
-import type { LockHolder } from '../../../model/cluster/cluster-state.ts';
+import type { ClusterLockHolder } from '../../../model/cluster/cluster-state.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
-import { mutatingCommand, CommandFailedError, runOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
+import {
+  mutatingCommand,
+  CommandFailedError,
+  runCommandOrThrow,
+  readOnlyCommand,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../core/command.ts';
 import { lenientNumber, parseJsonOutput } from '../../core/lenient-json.ts';
 import { isFileNotFound, optionalFileQuery, type Query } from '../../core/query.ts';
 
@@ -64,20 +71,20 @@ const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.str
  * Reads the file that names the lock holder, or returns `free` if there is none. The result is only a hint: the file is written after the
  * lock is taken, and may remain after the lock has expired.
  */
-export const lockHolderQuery: Query<LockHolder | 'free'> = optionalFileQuery(
+export const lockHolderQuery: Query<ClusterLockHolder | 'free'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', holderFile),
   'free',
   (text, source) => parseJsonOutput(holderSchema, text, source),
 );
 
 /** Records who holds the lock, so that other nodes can name the holder in their messages. */
-export async function writeLockHolder(hostShell: HostShell, holder: LockHolder): Promise<void> {
-  await runOrThrow(hostShell, {
+export async function writeLockHolder(hostShell: HostShell, holder: ClusterLockHolder): Promise<void> {
+  await runCommandOrThrow(hostShell, {
     ...mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'tee', holderFile),
     stdin: `${JSON.stringify(holder)}\n`,
   });
 }
 
 export async function removeLockHolder(hostShell: HostShell): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rm', '-f', holderFile));
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rm', '-f', holderFile));
 }

@@ -4,8 +4,8 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestFacts, GuestStatus } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { NodeBroadcast } from './status-broadcast.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, splitSortedList, optionalField } from '../../core/lenient-json.ts';
+import type { PvestatdNodeStatus } from './status-broadcast.ts';
+import { lenientBoolean, lenientNumber, lenientString, jsonQuery, splitAndSortList, optionalJsonField } from '../../core/lenient-json.ts';
 import { isSharedStorageType, pveshGetCommand } from '../pvesh.ts';
 import type { Query } from '../../core/query.ts';
 
@@ -25,7 +25,7 @@ export interface GuestResource extends Pick<GuestFacts, 'vmid' | 'kind' | 'node'
   readonly usedBytes?: number;
 }
 
-export interface NodeResource extends Omit<NodeBroadcast, 'writtenAtS'> {
+export interface NodeResource extends Omit<PvestatdNodeStatus, 'writtenAtS'> {
   readonly name: string;
   /** The status is `online`, `offline`, or `unknown` for a member that reports nothing. */
   readonly status: string;
@@ -35,37 +35,37 @@ const guestSchema = z.object({
   type: z.enum(['qemu', 'lxc']),
   vmid: lenientNumber,
   node: z.string().min(1),
-  name: optionalField(lenientString),
-  status: optionalField(z.string()),
-  maxmem: optionalField(lenientNumber),
-  mem: optionalField(lenientNumber),
-  memhost: optionalField(lenientNumber),
-  template: optionalField(lenientBoolean),
-  tags: optionalField(lenientString),
-  lock: optionalField(z.string()),
-  pool: optionalField(z.string()),
+  name: optionalJsonField(lenientString),
+  status: optionalJsonField(z.string()),
+  maxmem: optionalJsonField(lenientNumber),
+  mem: optionalJsonField(lenientNumber),
+  memhost: optionalJsonField(lenientNumber),
+  template: optionalJsonField(lenientBoolean),
+  tags: optionalJsonField(lenientString),
+  lock: optionalJsonField(z.string()),
+  pool: optionalJsonField(z.string()),
 });
 
 const nodeSchema = z.object({
   type: z.literal('node'),
   node: z.string().min(1),
-  status: optionalField(z.string()),
-  mem: optionalField(lenientNumber),
-  maxmem: optionalField(lenientNumber),
-  maxcpu: optionalField(lenientNumber),
-  uptime: optionalField(lenientNumber),
+  status: optionalJsonField(z.string()),
+  mem: optionalJsonField(lenientNumber),
+  maxmem: optionalJsonField(lenientNumber),
+  maxcpu: optionalJsonField(lenientNumber),
+  uptime: optionalJsonField(lenientNumber),
 });
 
 const storageSchema = z.object({
   type: z.literal('storage'),
   node: z.string().min(1),
   storage: lenientString,
-  plugintype: optionalField(z.string()),
-  shared: optionalField(lenientBoolean),
-  status: optionalField(z.string()),
-  content: optionalField(z.string()),
-  disk: optionalField(lenientNumber),
-  maxdisk: optionalField(lenientNumber),
+  plugintype: optionalJsonField(z.string()),
+  shared: optionalJsonField(lenientBoolean),
+  status: optionalJsonField(z.string()),
+  content: optionalJsonField(z.string()),
+  disk: optionalJsonField(lenientNumber),
+  maxdisk: optionalJsonField(lenientNumber),
 });
 
 // Pools, networks and any types that later releases add are ignored.
@@ -129,7 +129,7 @@ function toGuestResource(row: z.infer<typeof guestSchema>): GuestResource {
     ...omitUndefined({ name: row.name, status: row.status, maxMemoryBytes: row.maxmem, lock: row.lock, pool: row.pool }),
     ...(usedBytes === 0 ? {} : { usedBytes }),
     template: row.template === true,
-    tags: splitSortedList(row.tags),
+    tags: splitAndSortList(row.tags),
   };
 }
 
@@ -149,7 +149,7 @@ function toStorageFacts(row: z.infer<typeof storageSchema>): StorageFacts {
     plugin,
     shared: row.shared === true || isSharedStorageType(plugin),
     available: row.status === 'available',
-    content: splitSortedList(row.content),
+    content: splitAndSortList(row.content),
     // An iSCSI target reports the size 0.
     ...(row.disk === undefined || row.maxdisk === undefined || row.maxdisk === 0
       ? {}

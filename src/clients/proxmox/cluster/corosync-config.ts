@@ -4,7 +4,7 @@
  */
 import type { CorosyncConfigFacts, CorosyncFile } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
-import { rawQuery, listProgramErrors, unparsableOutput, type Query } from '../../core/query.ts';
+import { rawQuery, listProgramStderrLines, createUnparsableOutputError, type Query } from '../../core/query.ts';
 
 const clusterFilePath = '/etc/pve/corosync.conf';
 const localFilePath = '/etc/corosync/corosync.conf';
@@ -19,13 +19,13 @@ export const corosyncConfigQuery: Query<CorosyncConfigFacts> = corosyncFilesQuer
   return { ...(cluster === undefined ? {} : { cluster }), ...(localCopy === undefined ? {} : { local: localCopy }) };
 });
 
-export interface ConfiguredVotes {
+export interface CorosyncConfiguredVotes {
   readonly nodes: readonly { readonly name: string; readonly votes: number }[];
   readonly device: boolean;
 }
 
 /** Returns the same votes as `pvesh get /cluster/config/nodes` without starting pvesh. */
-export const configuredVotesQuery: Query<ConfiguredVotes> = corosyncFilesQuery((getText, createError) => {
+export const corosyncConfiguredVotesQuery: Query<CorosyncConfiguredVotes> = corosyncFilesQuery((getText, createError) => {
   const nodes = parseMembers(getText, createError).map(({ name, votes }) => ({ name, votes }));
   return { nodes, device: /^[ \t]*device\s*\{/m.test(getText(clusterFilePath) ?? getText(localFilePath) ?? '') };
 });
@@ -62,7 +62,7 @@ function parseMembers(getText: GetFileText, createError: CreateParseError): read
  */
 function corosyncFilesQuery<T>(parse: (getText: GetFileText, createError: CreateParseError) => T): Query<T> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-H', '.', clusterFilePath, localFilePath), (result, source, fail) => {
-    const errors = listProgramErrors(result, 'grep');
+    const errors = listProgramStderrLines(result, 'grep');
     const readErrors = errors.filter((line) => !line.includes('No such file or directory'));
     if (result.exitCode > 2 || readErrors.length > 0 || (result.exitCode === 2 && errors.length === 0)) throw fail();
     const getLines = (path: string) =>
@@ -74,7 +74,7 @@ function corosyncFilesQuery<T>(parse: (getText: GetFileText, createError: Create
           .filter((line) => !line.trimStart().startsWith('#'))
           .join('\n');
       },
-      (path) => unparsableOutput(source, path, getLines(path).join('\n')),
+      (path) => createUnparsableOutputError(source, path, getLines(path).join('\n')),
     );
   });
 }

@@ -4,15 +4,15 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
 import { corosyncConfigQuery } from './corosync-config.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalField } from '../../core/lenient-json.ts';
+import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../core/lenient-json.ts';
 import {
   runQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   optionalFileQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
-  type OutputOrigin,
+  type CommandOutputOrigin,
 } from '../../core/query.ts';
 
 export type ClusterMemberList =
@@ -36,8 +36,10 @@ export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
 
 const membersSchema = z.object({
   nodename: z.string().min(1),
-  cluster: optionalField(z.object({ name: lenientString, version: lenientNumber, quorate: lenientBoolean })),
-  nodelist: optionalField(z.record(z.string(), z.object({ id: lenientNumber, online: lenientBoolean, ip: optionalField(z.string()) }))),
+  cluster: optionalJsonField(z.object({ name: lenientString, version: lenientNumber, quorate: lenientBoolean })),
+  nodelist: optionalJsonField(
+    z.record(z.string(), z.object({ id: lenientNumber, online: lenientBoolean, ip: optionalJsonField(z.string()) })),
+  ),
 });
 
 /**
@@ -49,8 +51,9 @@ export const clusterMembersQuery: Query<ClusterMemberList> = jsonQuery(
   membersSchema,
   ({ nodename, cluster, nodelist }, source) => {
     if (cluster === undefined && nodelist === undefined) return { kind: 'lone', ownNode: nodename };
-    if (cluster === undefined) throw unparsableOutput(source, 'cluster', undefined);
-    if (nodelist === undefined || nodelist[nodename] === undefined) throw unparsableOutput(source, `nodelist.${nodename}`, undefined);
+    if (cluster === undefined) throw createUnparsableOutputError(source, 'cluster', undefined);
+    if (nodelist === undefined || nodelist[nodename] === undefined)
+      throw createUnparsableOutputError(source, `nodelist.${nodename}`, undefined);
     const nodes = Object.entries(nodelist).map(([name, { id, online, ip }]): ClusterMember => {
       return { name, nodeId: id, online, ...(ip === undefined || ip === '' ? {} : { address: ip }) };
     });
@@ -93,10 +96,10 @@ function withLocalNode<T extends { readonly name: string; readonly nodeId: numbe
  *
  * @throws UnparsableOutputError for a line without such a path.
  */
-export function groupGrepLinesByFile(stdout: string, source: OutputOrigin): ReadonlyMap<string, readonly string[]> {
+export function groupGrepLinesByFile(stdout: string, source: CommandOutputOrigin): ReadonlyMap<string, readonly string[]> {
   const files = new Map<string, string[]>();
   for (const line of nonEmptyLines(stdout)) {
-    const [path, text] = matchOrThrow(line, /^\/etc\/pve\/([^:]+):(.*)$/, 'a line', source);
+    const [path, text] = matchOutputOrThrow(line, /^\/etc\/pve\/([^:]+):(.*)$/, 'a line', source);
     const lines = files.get(path) ?? [];
     files.set(path, lines);
     lines.push(text);
@@ -126,7 +129,7 @@ export const pmxcfsWritableQuery: Query<'writable' | 'read-only' | 'not-mounted'
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%A', '/etc/pve/local'),
   'not-mounted',
   (text, source) => {
-    const [type, write] = matchOrThrow(text, /^([a-z-])[a-z-]([a-z-])[a-z-]{7}\s*$/, 'the mode', source);
+    const [type, write] = matchOutputOrThrow(text, /^([a-z-])[a-z-]([a-z-])[a-z-]{7}\s*$/, 'the mode', source);
     return type !== 'l' ? 'not-mounted' : write === 'w' ? 'writable' : 'read-only';
   },
 );

@@ -2,7 +2,7 @@
 import type { QdeviceFacts, QuorumFacts } from '../../../model/cluster/cluster-state.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import type { QdeviceState } from '../pvesh.ts';
-import { rawQuery, nonEmptyLines, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
+import { rawQuery, nonEmptyLines, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
 
 export interface QuorumStatus extends Omit<QuorumFacts, 'qdevice'> {
   /** Lists the members that are present, sorted by node id. Match them by id, because their names depend on the resolver. */
@@ -38,12 +38,13 @@ export const quorumQuery: Query<QuorumStatus> = rawQuery(
  *
  * @throws UnparsableOutputError if a field is missing or invalid.
  */
-export function parseQuorumStatus(text: string, source: OutputOrigin): QuorumStatus {
+export function parseQuorumStatus(text: string, source: CommandOutputOrigin): QuorumStatus {
   const quorate = parseField(text, 'Quorate', /^(Yes|No)$/, source);
   const rows = parseMemberRows(text, source);
   const members = rows.filter((row) => row.nodeId !== 0);
   const present = Number(parseField(text, 'Nodes', /^\d+$/, source));
-  if (members.length !== present) throw unparsableOutput(source, 'Membership information', `${members.length} rows for ${present} nodes`);
+  if (members.length !== present)
+    throw createUnparsableOutputError(source, 'Membership information', `${members.length} rows for ${present} nodes`);
   const qdevice = rows.find((row) => row.nodeId === 0);
   return {
     quorate: quorate === 'Yes',
@@ -81,21 +82,23 @@ function buildQdeviceFacts(status: QuorumStatus, device: QdeviceState): QdeviceF
   };
 }
 
-function parseField(text: string, name: string, pattern: RegExp, source: OutputOrigin): string {
+function parseField(text: string, name: string, pattern: RegExp, source: CommandOutputOrigin): string {
   const [, rawValue] = new RegExp(`^${name}:(.*)$`, 'm').exec(text) ?? [];
   const value = rawValue?.trim();
-  if (value === undefined || !pattern.test(value)) throw unparsableOutput(source, name, value);
+  if (value === undefined || !pattern.test(value)) throw createUnparsableOutputError(source, name, value);
   return value;
 }
 
-function parseMemberRows(text: string, source: OutputOrigin): QuorumMember[] {
+function parseMemberRows(text: string, source: CommandOutputOrigin): QuorumMember[] {
   const [, table] = text.split(/^Membership information\s*\n-+\n/m);
   const [header, ...rows] = nonEmptyLines(table ?? '');
-  if (header === undefined || !/^\s*Nodeid\s+Votes\b/.test(header)) throw unparsableOutput(source, 'Membership information', header);
+  if (header === undefined || !/^\s*Nodeid\s+Votes\b/.test(header))
+    throw createUnparsableOutputError(source, 'Membership information', header);
   return rows.map((row) => {
     const pattern = /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(?:((?:N?A,N?V,N?MW)|NR)\s+)?(\S+)(?:\s+(\(.*\)))?\s*$/i;
     const [, id, votes, qdevice, name, remark] = pattern.exec(row) ?? [];
-    if (id === undefined || votes === undefined || name === undefined) throw unparsableOutput(source, 'Membership information', row);
+    if (id === undefined || votes === undefined || name === undefined)
+      throw createUnparsableOutputError(source, 'Membership information', row);
     const member = { nodeId: Number(id), votes: Number(votes), name, local: remark === '(local)' };
     return qdevice === undefined ? member : { ...member, qdevice };
   });

@@ -6,12 +6,20 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import { combineQueryResults, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
-import { statusBroadcastQuery, type StatusBroadcast } from './status-broadcast.ts';
+import { pvestatdStatusQuery, type PvestatdClusterStatus } from './status-broadcast.ts';
 import { clusterConfigQuery, type ClusterConfig } from './cluster-config.ts';
 import { clusterResourcesQuery, type ClusterResources, type GuestResource, type NodeResource } from './cluster-resources.ts';
 import { guestConfigsQuery, type GuestConfigFile } from '../guests/guest-config.ts';
 import { clusterMembersQuery, guestLocationsQuery, type ClusterMemberList, type GuestLocation } from './pmxcfs.ts';
-import { rawQuery, runQueries, tryQuery, nonEmptyLines, unparsableOutput, type Query, type QueryResults } from '../../core/query.ts';
+import {
+  rawQuery,
+  runQueries,
+  tryQuery,
+  nonEmptyLines,
+  createUnparsableOutputError,
+  type Query,
+  type QueryResults,
+} from '../../core/query.ts';
 
 /** Maps each VMID to its pool. Only the pool lines of user.cfg are read, because the rest is about users. */
 export const guestPoolsQuery: Query<ReadonlyMap<number, string>> = rawQuery(
@@ -22,15 +30,15 @@ export const guestPoolsQuery: Query<ReadonlyMap<number, string>> = rawQuery(
     return new Map(
       nonEmptyLines(stdout).flatMap((line) => {
         const [word, name, , vmids] = line.split(':');
-        if (word !== 'pool' || name === undefined || vmids === undefined) throw unparsableOutput(source, 'a pool', line);
+        if (word !== 'pool' || name === undefined || vmids === undefined) throw createUnparsableOutputError(source, 'a pool', line);
         return vmids.split(/[,;\s]+/).flatMap((vmid) => (/^\d+$/.test(vmid) ? [[Number(vmid), name] as const] : []));
       }),
     );
   },
 );
 
-export const resourceFileQueries = {
-  broadcast: statusBroadcastQuery,
+export const clusterResourceFileQueries = {
+  broadcast: pvestatdStatusQuery,
   members: clusterMembersQuery,
   placements: guestLocationsQuery,
   configs: guestConfigsQuery,
@@ -38,10 +46,10 @@ export const resourceFileQueries = {
   pools: guestPoolsQuery,
 } as const;
 
-type ResourceFiles = QueryResults<typeof resourceFileQueries>;
+type ResourceFiles = QueryResults<typeof clusterResourceFileQueries>;
 
 /** @returns `undefined` if a file is missing or has an unknown format, in which case the caller has to use `pvesh`. */
-export function buildResourcesFromFiles(results: ResourceFiles): ClusterResources | undefined {
+export function buildClusterResourcesFromFiles(results: ResourceFiles): ClusterResources | undefined {
   const files = combineQueryResults(results);
   if (!files.known) return undefined;
   const { members, placements, configs, cluster, broadcast, pools } = files.value;
@@ -53,19 +61,22 @@ export function buildResourcesFromFiles(results: ResourceFiles): ClusterResource
 }
 
 export async function readClusterResources(hostShell: HostShell): Promise<QueryResult<ClusterResources>> {
-  return getResourcesWithApiFallback(hostShell, await runQueries(hostShell, resourceFileQueries));
+  return getClusterResourcesWithApiFallback(hostShell, await runQueries(hostShell, clusterResourceFileQueries));
 }
 
 /** Falls back to one pvesh call if the files are incomplete. */
-export async function getResourcesWithApiFallback(hostShell: HostShell, files: ResourceFiles): Promise<QueryResult<ClusterResources>> {
-  const resources = buildResourcesFromFiles(files);
+export async function getClusterResourcesWithApiFallback(
+  hostShell: HostShell,
+  files: ResourceFiles,
+): Promise<QueryResult<ClusterResources>> {
+  const resources = buildClusterResourcesFromFiles(files);
   return resources === undefined ? tryQuery(hostShell, clusterResourcesQuery) : knownValue(resources);
 }
 
 function buildGuestResource(
   { vmid, kind, node }: GuestLocation,
   configs: ReadonlyMap<number, GuestConfigFile>,
-  { guests }: StatusBroadcast,
+  { guests }: PvestatdClusterStatus,
   pools: ReadonlyMap<number, string>,
 ): GuestResource | undefined {
   const marks = configs.get(vmid)?.marks;
@@ -88,7 +99,7 @@ function listMembers(members: ClusterMemberList): readonly { readonly name: stri
 }
 
 /** An offline node keeps its memory size and CPU count, but its memory usage and uptime are dropped. */
-function buildNodeResources(members: ClusterMemberList, { nodes }: StatusBroadcast): readonly NodeResource[] {
+function buildNodeResources(members: ClusterMemberList, { nodes }: PvestatdClusterStatus): readonly NodeResource[] {
   return listMembers(members).map(({ name, online }) => {
     const { memoryBytes, uptimeS, maxMemoryBytes, processors } = nodes.get(name) ?? {};
     return {
@@ -102,7 +113,7 @@ function buildNodeResources(members: ClusterMemberList, { nodes }: StatusBroadca
 function buildStorageFacts(
   members: ClusterMemberList,
   { storages }: ClusterConfig,
-  broadcast: StatusBroadcast,
+  broadcast: PvestatdClusterStatus,
 ): readonly StorageFacts[] | undefined {
   return (
     storages &&

@@ -4,14 +4,14 @@
  * if the nodes' clocks differ.
  */
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
-import { textQuery, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
+import { textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
 
 interface Row {
   /** This time comes from the sending node's clock, in seconds since the epoch. */
   readonly writtenAtS: number;
 }
 
-export interface GuestBroadcast extends Row {
+export interface PvestatdGuestStatus extends Row {
   readonly name?: string;
   /** For a running VM, this is the status that QEMU reports. */
   readonly status: string;
@@ -23,23 +23,23 @@ export interface GuestBroadcast extends Row {
   readonly hostMemoryBytes?: number;
 }
 
-export interface NodeBroadcast extends Row {
+export interface PvestatdNodeStatus extends Row {
   readonly uptimeS?: number;
   readonly processors?: number;
   readonly memoryBytes?: number;
   readonly maxMemoryBytes?: number;
 }
 
-export interface StorageBroadcast extends Row {
+export interface PvestatdStorageStatus extends Row {
   readonly totalBytes?: number;
   readonly usedBytes?: number;
 }
 
-export interface StatusBroadcast {
-  readonly guests: ReadonlyMap<number, GuestBroadcast>;
-  readonly nodes: ReadonlyMap<string, NodeBroadcast>;
+export interface PvestatdClusterStatus {
+  readonly guests: ReadonlyMap<number, PvestatdGuestStatus>;
+  readonly nodes: ReadonlyMap<string, PvestatdNodeStatus>;
   /** The key is `NODE/STORAGE`. Only storages that are available on the node have a row. */
-  readonly storages: ReadonlyMap<string, StorageBroadcast>;
+  readonly storages: ReadonlyMap<string, PvestatdStorageStatus>;
 }
 
 /**
@@ -47,14 +47,14 @@ export interface StatusBroadcast {
  *
  * @throws UnparsableOutputError for an unknown format, in which case the caller has to use `pvesh`.
  */
-export const statusBroadcastQuery: Query<StatusBroadcast> = textQuery(
+export const pvestatdStatusQuery: Query<PvestatdClusterStatus> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.rrd'),
   (text, source) => {
-    const guests = new Map<number, GuestBroadcast>();
-    const nodes = new Map<string, NodeBroadcast>();
-    const storages = new Map<string, StorageBroadcast>();
+    const guests = new Map<number, PvestatdGuestStatus>();
+    const nodes = new Map<string, PvestatdNodeStatus>();
+    const storages = new Map<string, PvestatdStorageStatus>();
     // pmxcfs regenerates the file for each reader, so a concurrent reader can truncate our copy.
-    if (text !== '' && !text.endsWith('\n')) throw unparsableOutput(source, 'the end of the rows', text.slice(-100));
+    if (text !== '' && !text.endsWith('\n')) throw createUnparsableOutputError(source, 'the end of the rows', text.slice(-100));
     for (const line of text.split('\n')) {
       if (line === '') continue;
       const [, prefix = '', id = '', rest = ''] = /^([^/:]+)\/([^:]+):(.*)$/.exec(line) ?? [];
@@ -62,7 +62,7 @@ export const statusBroadcastQuery: Query<StatusBroadcast> = textQuery(
       if (kind === 'guest' && /^\d+$/.test(id)) keepNewer(guests, Number(id), parseGuestRow(rest, line, source));
       else if (kind === 'node') keepNewer(nodes, id, parseNodeRow(rest, line, source));
       else if (kind === 'storage' && /^[^/]+\/[^/]+$/.test(id)) keepNewer(storages, id, parseStorageRow(rest, line, source));
-      else throw unparsableOutput(source, 'a row', line);
+      else throw createUnparsableOutputError(source, 'a row', line);
     }
     return { guests, nodes, storages };
   },
@@ -87,10 +87,10 @@ function keepNewer<K, V extends Row>(rows: Map<K, V>, key: K, row: V): void {
 /** The guest's name may contain a colon, so the pattern is anchored on the fields after it. */
 const guestRowPattern = /^[^:]*:(.*?):([a-z][a-z-]*):([01]):(\d{9,}):(.*)$/s;
 
-function parseGuestRow(rest: string, line: string, source: OutputOrigin): GuestBroadcast {
+function parseGuestRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdGuestStatus {
   const [, name = '', status, template, writtenAtS, values = ''] = guestRowPattern.exec(rest) ?? [];
   const [, , maxMemory, memory, , disk, , , , , hostMemory] = values.split(':');
-  if (status === undefined || disk === undefined) throw unparsableOutput(source, 'the row of a guest', line);
+  if (status === undefined || disk === undefined) throw createUnparsableOutputError(source, 'the row of a guest', line);
   return {
     writtenAtS: Number(writtenAtS),
     status,
@@ -100,18 +100,18 @@ function parseGuestRow(rest: string, line: string, source: OutputOrigin): GuestB
   };
 }
 
-function parseNodeRow(rest: string, line: string, source: OutputOrigin): NodeBroadcast {
+function parseNodeRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdNodeStatus {
   const [uptime, , writtenAtS = '', , processors, , , maxMemory, memory, , , , rootUsed] = rest.split(':');
-  if (!/^\d{9,}$/.test(writtenAtS) || rootUsed === undefined) throw unparsableOutput(source, 'the row of a node', line);
+  if (!/^\d{9,}$/.test(writtenAtS) || rootUsed === undefined) throw createUnparsableOutputError(source, 'the row of a node', line);
   return {
     writtenAtS: Number(writtenAtS),
     ...parseNumbers({ uptimeS: uptime, processors, memoryBytes: memory, maxMemoryBytes: maxMemory }, line, source),
   };
 }
 
-function parseStorageRow(rest: string, line: string, source: OutputOrigin): StorageBroadcast {
+function parseStorageRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdStorageStatus {
   const [writtenAtS = '', total, used] = rest.split(':');
-  if (!/^\d{9,}$/.test(writtenAtS) || used === undefined) throw unparsableOutput(source, 'the row of a storage', line);
+  if (!/^\d{9,}$/.test(writtenAtS) || used === undefined) throw createUnparsableOutputError(source, 'the row of a storage', line);
   return { writtenAtS: Number(writtenAtS), ...parseNumbers({ totalBytes: total, usedBytes: used }, line, source) };
 }
 
@@ -119,11 +119,11 @@ function parseStorageRow(rest: string, line: string, source: OutputOrigin): Stor
 function parseNumbers<K extends string>(
   texts: Readonly<Record<K, string | undefined>>,
   line: string,
-  source: OutputOrigin,
+  source: CommandOutputOrigin,
 ): { readonly [key in K]?: number } {
   const entries = Object.entries<string | undefined>(texts).flatMap(([key, text]) => {
     if (text === undefined || text === 'U' || text === '') return [];
-    if (!/^\d+(\.\d+)?(e\+\d+)?$/.test(text)) throw unparsableOutput(source, key, line);
+    if (!/^\d+(\.\d+)?(e\+\d+)?$/.test(text)) throw createUnparsableOutputError(source, key, line);
     return [[key, Number(text)] as const];
   });
   return Object.fromEntries(entries) as { readonly [key in K]?: number };

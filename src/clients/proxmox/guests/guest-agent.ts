@@ -4,9 +4,9 @@
  */
 import { z } from 'zod';
 import type { CommandResult, Argv, ShellCommand } from '../../../ports/shell.ts';
-import { lenientBoolean, lenientNumber, optionalField } from '../../core/lenient-json.ts';
+import { lenientBoolean, lenientNumber, optionalJsonField } from '../../core/lenient-json.ts';
 
-export type AgentExecResult =
+export type GuestAgentExecResult =
   | { readonly kind: 'ended'; readonly answer: CommandResult }
   /** The timeout expired and the program is still running. */
   | { readonly kind: 'goes-on' }
@@ -17,27 +17,27 @@ export type AgentExecResult =
   /** Nothing was run, because the VM is stopped or on another node, or its agent does not respond. */
   | { readonly kind: 'refused'; readonly why: string };
 
-const frozenResult: AgentExecResult = {
+const frozenResult: GuestAgentExecResult = {
   kind: 'refused',
   why: 'its file systems are frozen for a backup or snapshot; if none is running, thaw them on its node: qm guest cmd VMID fsfreeze-thaw',
 };
 
 export const agentExecStatusSchema = z.looseObject({
-  pid: optionalField(lenientNumber),
-  exited: optionalField(lenientBoolean),
-  exitcode: optionalField(lenientNumber),
-  signal: optionalField(lenientNumber),
+  pid: optionalJsonField(lenientNumber),
+  exited: optionalJsonField(lenientBoolean),
+  exitcode: optionalJsonField(lenientNumber),
+  signal: optionalJsonField(lenientNumber),
   'out-data': z.string().default(''),
   'err-data': z.string().default(''),
-  'out-truncated': optionalField(lenientBoolean),
-  'err-truncated': optionalField(lenientBoolean),
+  'out-truncated': optionalJsonField(lenientBoolean),
+  'err-truncated': optionalJsonField(lenientBoolean),
 });
 
 /**
  * Parses the result of `qm guest exec`. The exit code of qm says nothing about the program in the guest, whose own exit code is in the JSON
  * output. Source: recordings `qm-guest-exec`.
  */
-export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandResult): AgentExecResult {
+export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandResult): GuestAgentExecResult {
   const parsed = agentExecStatusSchema.safeParse(tryParseJson(stdout));
   if (exitCode !== 0 && stderr.includes('guest-exec has been disabled: the agent is in frozen state')) return frozenResult;
   if (exitCode !== 0 || !parsed.success)
@@ -50,7 +50,7 @@ export function toAgentExecResult(
   data: z.output<typeof agentExecStatusSchema>,
   decode: (data: string) => string,
   tookMs: number,
-): AgentExecResult {
+): GuestAgentExecResult {
   if (data.exited !== true) return { kind: 'goes-on' };
   if (data['out-truncated'] === true || data['err-truncated'] === true) return { kind: 'cut' };
   // Like a shell, report 128 plus the signal number for a program that was killed.
@@ -175,7 +175,7 @@ const refusedSchema = z.object({ error: z.object({ desc: z.string() }) });
 /**
  * @returns `undefined` if the socket could not be opened, because the VM is stopped or on another node, or the socket has a different path.
  */
-export function parseAgentSocketOutput({ stdout, tookMs }: CommandResult): AgentExecResult | undefined {
+export function parseAgentSocketOutput({ stdout, tookMs }: CommandResult): GuestAgentExecResult | undefined {
   const lines = stdout.split('\n');
   const hasStarted = lines[0] === 'begun';
   const [, outcome, payload = ''] = /^(\w+) ?(.*)/.exec(lines[hasStarted ? 1 : 0] ?? '') ?? [];

@@ -3,10 +3,10 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume, MappedDevice } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { withLargeOutputLimit, readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
-import { getDefaultProperty, getPropertyValue } from './property-string.ts';
-import { splitSortedList } from '../../core/lenient-json.ts';
+import { getPropertyStringDefaultValue, getPropertyStringValue } from './property-string.ts';
+import { splitAndSortList } from '../../core/lenient-json.ts';
 import { listRequiredHostPaths } from './required-paths.ts';
-import { rawQuery, nonEmptyLines, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
+import { rawQuery, nonEmptyLines, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
 
 export interface GuestConfigFile {
   readonly node: string;
@@ -37,13 +37,13 @@ export const guestConfigsQuery: Query<ReadonlyMap<number, GuestConfigFile>> = ra
 
 const nodesFolder = '/etc/pve/nodes/';
 
-function splitGrepOutputByFile(stdout: string, source: OutputOrigin): ReadonlyMap<string, string> {
+function splitGrepOutputByFile(stdout: string, source: CommandOutputOrigin): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
   for (let start = 0, next = 0; start < stdout.length; start = next) {
     const lineEnd = endOfLine(stdout, start);
     const end = stdout.indexOf('.conf:', start + nodesFolder.length) + '.conf'.length;
     if (!stdout.startsWith(nodesFolder, start) || end < start + nodesFolder.length || end >= lineEnd)
-      throw unparsableOutput(source, 'a line', stdout.slice(start, lineEnd));
+      throw createUnparsableOutputError(source, 'a line', stdout.slice(start, lineEnd));
     const values = stdout.slice(start, end + 1);
     next = lineEnd;
     while (stdout.startsWith(values, next)) next = endOfLine(stdout, next);
@@ -100,7 +100,7 @@ function parseConfigFile(path: string, kind: GuestKind, lines: readonly string[]
   const macs = [...values].flatMap(([key, value]) =>
     /^net\d+$/.test(key) ? (/[=,]((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(value)?.[1]?.toLowerCase() ?? []) : [],
   );
-  const marks = { template: values.get('template') === '1', tags: splitSortedList(values.get('tags')), ...(lock === '' ? {} : { lock }) };
+  const marks = { template: values.get('template') === '1', tags: splitAndSortList(values.get('tags')), ...(lock === '' ? {} : { lock }) };
   return { config: parseUnlessDamaged(path, kind, lines), marks, macs };
 }
 
@@ -117,7 +117,7 @@ function parseUnlessDamaged(path: string, kind: GuestKind, lines: readonly strin
  */
 export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): GuestConfig {
   const keys = parseCurrentSection(lines);
-  const bridges = keys.flatMap(([key, value]) => (/^net\d+$/.test(key) ? (getPropertyValue(value, 'bridge') ?? []) : []));
+  const bridges = keys.flatMap(([key, value]) => (/^net\d+$/.test(key) ? (getPropertyStringValue(value, 'bridge') ?? []) : []));
   const values = new Map(keys);
   const mapped = kind === 'qemu' ? keys.flatMap(([key, value]) => parseMappedDevice(key, value) ?? []) : [];
   // Pending changes are in the section [PENDING] for a VM, and in [pve:pending] for a container.
@@ -138,17 +138,17 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
     ...(snapshots.length === 0 ? {} : { snapshots }),
     ...(heldImages.length === 0 ? {} : { heldImages }),
     ...omitUndefined({
-      machine: getDefaultProperty(values.get('machine') ?? '', 'type'),
+      machine: getPropertyStringDefaultValue(values.get('machine') ?? '', 'type'),
       hugepages: values.get('hugepages'),
       agent: kind === 'qemu' ? values.get('agent') : undefined,
-      createdAtMs: parseInteger(getPropertyValue(values.get('meta') ?? '', 'ctime'), 1000),
+      createdAtMs: parseInteger(getPropertyStringValue(values.get('meta') ?? '', 'ctime'), 1000),
       balloonBytes: parseInteger(values.get('balloon'), 1024 ** 2),
       startOrder: parseInteger(/(?:^|,)\s*(?:order=)?(\d+)(?=\s*(?:,|$))/.exec(startup)?.[1]),
-      shutdownS: parseInteger(getPropertyValue(startup, 'down')),
-      startDelayS: parseInteger(getPropertyValue(startup, 'up')),
+      shutdownS: parseInteger(getPropertyStringValue(startup, 'down')),
+      startDelayS: parseInteger(getPropertyStringValue(startup, 'up')),
     }),
     ...(/^w(in|xp|2k|vista)/.test(values.get('ostype') ?? '') ? { isWindows: true as const } : {}),
-    ...(getPropertyValue(values.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
+    ...(getPropertyStringValue(values.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
     ...(needs.length === 0 ? {} : { needs }),
     // For a container, `cores` is only a limit, so it can also start on a node with fewer cores.
     ...(kind === 'qemu' && processors > 1 ? { processors } : {}),
@@ -185,7 +185,7 @@ function listSnapshotImages(lines: readonly string[]): readonly GuestVolume[] {
 function parseMappedDevice(key: string, value: string): MappedDevice | undefined {
   const [, deviceType] = /^(hostpci|usb|virtiofs)\d+$/.exec(key) ?? [];
   if (deviceType === undefined) return undefined;
-  const mapping = deviceType === 'virtiofs' ? getDefaultProperty(value, 'dirid') : getPropertyValue(value, 'mapping');
+  const mapping = deviceType === 'virtiofs' ? getPropertyStringDefaultValue(value, 'dirid') : getPropertyStringValue(value, 'mapping');
   return mapping === undefined
     ? undefined
     : { key, kind: deviceType === 'hostpci' ? 'pci' : deviceType === 'usb' ? 'usb' : 'dir', mapping };
@@ -212,7 +212,7 @@ export function findInvalidConfigLine(lines: readonly string[]): { readonly line
 /** Reads a guest's name and tags from its config. The name is `undefined` for a VM that has none. */
 export function parseGuestNameAndTags(text: string): { readonly name: string | undefined; readonly tags: readonly string[] } {
   const values = new Map(parseCurrentSection(text.split('\n')));
-  return { name: values.get('name') ?? values.get('hostname'), tags: splitSortedList(values.get('tags')) };
+  return { name: values.get('name') ?? values.get('hostname'), tags: splitAndSortList(values.get('tags')) };
 }
 
 function parseCurrentSection(lines: readonly string[]): readonly (readonly [key: string, value: string])[] {
@@ -223,7 +223,7 @@ function parseCurrentSection(lines: readonly string[]): readonly (readonly [key:
 
 function parseVmVolume(key: string, value: string): GuestVolume | undefined {
   if (!/^(ide\d+|sata\d+|scsi\d+|virtio\d+|efidisk\d+|tpmstate\d+|unused\d+|vmstate)$/.test(key)) return undefined;
-  const volume = getDefaultProperty(value, 'file');
+  const volume = getPropertyStringDefaultValue(value, 'file');
   if (volume === undefined || volume === 'none') return undefined;
   return { key, ...parseStorageName(volume), volume, use: classifyVmVolume(key, value, volume), ...parseVolumeOptions(value, volume) };
 }
@@ -231,12 +231,12 @@ function parseVmVolume(key: string, value: string): GuestVolume | undefined {
 function classifyVmVolume(key: string, value: string, volume: string): GuestVolume['use'] {
   if (/^(tpmstate\d+|vmstate)$/.test(key)) return 'state';
   if (/(^|[/:])vm-\d+-cloudinit(\.\w+)?$/.test(volume)) return 'cloud-init';
-  return volume === 'cdrom' || getPropertyValue(value, 'media') === 'cdrom' ? 'iso' : 'disk';
+  return volume === 'cdrom' || getPropertyStringValue(value, 'media') === 'cdrom' ? 'iso' : 'disk';
 }
 
 function parseContainerVolume(key: string, value: string): GuestVolume | undefined {
   if (!/^(rootfs|mp\d+|unused\d+)$/.test(key)) return undefined;
-  const volume = getDefaultProperty(value, 'volume');
+  const volume = getPropertyStringDefaultValue(value, 'volume');
   if (volume === undefined) return undefined;
   const use = volume.startsWith('/') ? 'bind-mount' : 'disk';
   return { key, ...parseStorageName(volume), volume, use, ...parseVolumeOptions(value, volume) };
@@ -247,9 +247,9 @@ function parseVolumeOptions(value: string, volume: string): Pick<GuestVolume, 'd
   // (parse_volname in pve-storage's plugins).
   const cloneOf = /^[^/:]*:(?:\d+\/)?(base(?:vol)?-\d+-[^/]+)\/./.exec(volume)?.[1];
   return {
-    declaredShared: getPropertyValue(value, 'shared') === '1',
-    ...(getPropertyValue(value, 'replicate') === '0' ? { replicated: false as const } : {}),
-    ...omitUndefined({ bytes: parseSizeBytes(getPropertyValue(value, 'size')), cloneOf }),
+    declaredShared: getPropertyStringValue(value, 'shared') === '1',
+    ...(getPropertyStringValue(value, 'replicate') === '0' ? { replicated: false as const } : {}),
+    ...omitUndefined({ bytes: parseSizeBytes(getPropertyStringValue(value, 'size')), cloneOf }),
   };
 }
 
@@ -275,12 +275,12 @@ function parseStorageName(volume: string): { readonly storage?: string } {
 function preventsLiveMigration(kind: GuestKind, key: string, value: string): boolean {
   // A container's devices usually exist on other nodes too. They are checked through `GuestConfig.needs` instead.
   if (kind === 'lxc') return false;
-  if (/^usb\d+$/.test(key)) return getDefaultProperty(value, 'host') !== 'spice';
+  if (/^usb\d+$/.test(key)) return getPropertyStringDefaultValue(value, 'host') !== 'spice';
   if (/^serial\d+$/.test(key)) return value !== 'socket';
   return /^(hostpci\d+|parallel\d+|virtiofs\d+|ivshmem|amd-sev|intel-tdx)$/.test(key);
 }
 
 /** qm uses kvm64 if the config names no type. */
 function parseCpuType(value: string | undefined): string {
-  return (value === undefined ? undefined : getDefaultProperty(value, 'cputype')) ?? 'kvm64';
+  return (value === undefined ? undefined : getPropertyStringDefaultValue(value, 'cputype')) ?? 'kvm64';
 }

@@ -3,12 +3,12 @@
  * are returned as argv, to be run in a transient systemd unit.
  */
 import { getGuestCliTool, type GuestStatus } from '../../../model/guests/guest.ts';
-import type { Argv, ShellCommand, GuestAccess } from '../../../ports/shell.ts';
-import { mutatingCommand, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../../core/command.ts';
+import type { Argv, ShellCommand, GuestAccessViaNode } from '../../../ports/shell.ts';
+import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../core/command.ts';
 import { parseGuestStatus } from '../cluster/cluster-resources.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../core/query.ts';
+import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../core/query.ts';
 
-type Guest = Pick<GuestAccess, 'kind' | 'vmid'>;
+type Guest = Pick<GuestAccessViaNode, 'kind' | 'vmid'>;
 
 export type GuestStatusOnNode =
   /** The guest has moved to another node or was deleted. The tools print the same message in both cases. */
@@ -29,7 +29,7 @@ export function guestStatusQuery({ kind, vmid }: Guest): Query<GuestStatusOnNode
       }
       const field = (name: string) => new RegExp(`^${name}: *(\\S+)`, 'm').exec(result.stdout)?.[1];
       const status = parseGuestStatus(field('qmpstatus') ?? field('status'));
-      if (!status.known) throw unparsableOutput(source, 'status', result.stdout);
+      if (!status.known) throw createUnparsableOutputError(source, 'status', result.stdout);
       const [lock, uptime] = [field('lock'), field('uptime')];
       return {
         kind: 'here',
@@ -49,9 +49,9 @@ export const runningContainersQuery: Query<readonly number[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, 'pct', 'list'),
   (stdout, source) => {
     const [header, ...lines] = nonEmptyLines(stdout);
-    if (header !== undefined && !/^VMID\s+Status\b/.test(header)) throw unparsableOutput(source, 'the heading', header);
+    if (header !== undefined && !/^VMID\s+Status\b/.test(header)) throw createUnparsableOutputError(source, 'the heading', header);
     return lines.flatMap((line) => {
-      const [vmid, status] = matchOrThrow(line, /^(\d+)\s+([a-z]+)\b/, 'a container', source);
+      const [vmid, status] = matchOutputOrThrow(line, /^(\d+)\s+([a-z]+)\b/, 'a container', source);
       return status === 'stopped' ? [] : [Number(vmid)];
     });
   },
@@ -63,7 +63,7 @@ export const runningContainersQuery: Query<readonly number[]> = textQuery(
  * @param withLocalDisks Also copies disks that are on local storage.
  */
 export function liveMigrationArgv(vmid: number, target: string, withLocalDisks: boolean): Argv {
-  return ['qm', 'migrate', `${vmid}`, assertNotOption(target), '--online', '1', ...(withLocalDisks ? ['--with-local-disks', '1'] : [])];
+  return ['qm', 'migrate', `${vmid}`, assertNotCliOption(target), '--online', '1', ...(withLocalDisks ? ['--with-local-disks', '1'] : [])];
 }
 
 /**
@@ -71,12 +71,12 @@ export function liveMigrationArgv(vmid: number, target: string, withLocalDisks: 
  * stopped.
  */
 export function restartMigrationArgv(vmid: number, target: string, timeoutS: number): Argv {
-  return ['pct', 'migrate', `${vmid}`, assertNotOption(target), '--restart', '1', '--timeout', `${timeoutS}`];
+  return ['pct', 'migrate', `${vmid}`, assertNotCliOption(target), '--restart', '1', '--timeout', `${timeoutS}`];
 }
 
 /** Migrates a stopped guest, including local disks that have no replica on the target. The command fails if the guest is running. */
 export function offlineMigrationArgv({ kind, vmid }: Guest, target: string): Argv {
-  return [getGuestCliTool(kind), 'migrate', `${vmid}`, assertNotOption(target)];
+  return [getGuestCliTool(kind), 'migrate', `${vmid}`, assertNotCliOption(target)];
 }
 
 /** Shuts a guest down. If the guest has not stopped within `timeoutS`, the command fails and leaves it running. */
@@ -130,7 +130,7 @@ export function classifyGuestCommandFailure(log: string): GuestCommandFailureKin
 }
 
 /** @param log The log of a failed `qm` or `pct` command. */
-export function failedBeforeReachingGuest(log: string): boolean {
+export function didCommandFailBeforeTouchingGuest(log: string): boolean {
   return /cluster not ready - no quorum|can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked/.test(log);
 }
 
@@ -140,5 +140,5 @@ export function failedBeforeReachingGuest(log: string): boolean {
  */
 export function isStartFailureCausedByHost(log: string): boolean {
   const hostErrorPattern = /storage '|bridge '|Device \S{1,200} does not exist|hookscript error|Cannot allocate memory/;
-  return failedBeforeReachingGuest(log) || hostErrorPattern.test(log);
+  return didCommandFailBeforeTouchingGuest(log) || hostErrorPattern.test(log);
 }

@@ -3,7 +3,7 @@
  * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and lxc.
  */
 import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
-import { getDefaultProperty, getPropertyValue } from './property-string.ts';
+import { getPropertyStringDefaultValue, getPropertyStringValue } from './property-string.ts';
 
 type Keys = readonly (readonly [key: string, value: string])[];
 
@@ -30,10 +30,10 @@ function listVmPaths(key: string, value: string): readonly RequiredHostPath[] {
   if (key === 'args')
     return [...new Set(findPathsInQemuArgs(value))].map((path) => ({ key, path, kind: isSystemPath(path) ? 'system' : 'file' }));
   if (key === 'rng0') {
-    const source = getDefaultProperty(value, 'source') ?? '';
+    const source = getPropertyStringDefaultValue(value, 'source') ?? '';
     return source === '/dev/hwrng' ? [{ key, path: source, kind: 'system' }] : [];
   }
-  const rom = /^hostpci\d+$/.test(key) ? getPropertyValue(value, 'romfile') : undefined;
+  const rom = /^hostpci\d+$/.test(key) ? getPropertyStringValue(value, 'romfile') : undefined;
   return rom === undefined ? [] : [{ key, path: `/usr/share/kvm/${rom}`, kind: 'file' }];
 }
 
@@ -56,7 +56,7 @@ const readByLxc = /^lxc\.(include|seccomp\.profile|mount\.fstab|seccomp|mount)$/
 function listContainerPaths(key: string, value: string): readonly RequiredHostPath[] {
   const [first = ''] = value.split(/\s+/);
   if (/^dev\d+$/.test(key)) {
-    const path = getDefaultProperty(value, 'path') ?? '';
+    const path = getPropertyStringDefaultValue(value, 'path') ?? '';
     return path.startsWith('/') ? [{ key, path, kind: 'system' }] : [];
   }
   if (key === 'lxc.mount.entry') return parseMountEntry(key, value);

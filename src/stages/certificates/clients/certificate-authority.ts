@@ -3,7 +3,13 @@
  * can read it. Output before the first certificate is ignored, because openssl 3.5 prints its check of the request there.
  */
 import type { Argv } from '../../../ports/shell.ts';
-import { CommandFailedError, summarizeCommandOutput, runOrThrow, readOnlyCommand, type HostShell } from '../../../clients/core/command.ts';
+import {
+  CommandFailedError,
+  summarizeCommandOutput,
+  runCommandOrThrow,
+  readOnlyCommand,
+  type HostShell,
+} from '../../../clients/core/command.ts';
 
 /** This line separates the new certificate from the CA certificate in the output. */
 const caCertificateMarker = 'proxroll: authority';
@@ -39,8 +45,8 @@ export const stepCaSignScript = [
 ].join('\n');
 
 /** Prints the CA certificate, whose path is the only argument. */
-export const opensslRootScript = `${enterHomeScript}; cat "$1"`;
-export const stepCaRootScript = `${enterHomeScript}; step ca root`;
+export const printOpensslRootCertificateScript = `${enterHomeScript}; cat "$1"`;
+export const printStepCaRootCertificateScript = `${enterHomeScript}; step ca root`;
 
 export type CertificateAuthority =
   | { readonly kind: 'openssl'; readonly user: string; readonly certificate: string; readonly key: string; readonly passwordFile?: string }
@@ -78,8 +84,9 @@ export async function signCertificateRequest(
 
 export async function readCaCertificate(hostShell: HostShell, authority: CertificateAuthority): Promise<string> {
   if (authority.kind === 'command') return authority.root;
-  const script = authority.kind === 'openssl' ? [opensslRootScript, 'root', authority.certificate] : [stepCaRootScript];
-  return runOrThrow(hostShell, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
+  const script =
+    authority.kind === 'openssl' ? [printOpensslRootCertificateScript, 'root', authority.certificate] : [printStepCaRootCertificateScript];
+  return runCommandOrThrow(hostShell, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
 }
 
 /** Matches lines that explain nothing: positions in openssl's source code, and `step` confirming its choices. */

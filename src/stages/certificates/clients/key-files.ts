@@ -5,10 +5,10 @@
 import { isIP } from 'node:net';
 import { parseSubjectAltNames, buildCertificateSubject, type SigningRequest } from '../x509.ts';
 import type { Argv } from '../../../ports/shell.ts';
-import { mutatingCommand, runOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
+import { mutatingCommand, runCommandOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
 import { rawQuery, runQuery, nonEmptyLines, textQuery, optionalFileQuery, type Query } from '../../../clients/core/query.ts';
 
-export interface KeyFiles {
+export interface TlsKeyPairPaths {
   readonly certificate: string;
   /** The path of the key. It equals `certificate` if one file holds both, with the certificate first. */
   readonly key: string;
@@ -16,15 +16,15 @@ export interface KeyFiles {
   readonly owner?: string;
 }
 
-export type KeyPairGeneration = 'now' | 'next' | 'before';
+export type KeyPairSlot = 'now' | 'next' | 'before';
 
-function getGenerationPath(path: string, generation: KeyPairGeneration): string {
+function getGenerationPath(path: string, generation: KeyPairSlot): string {
   const nameStart = path.lastIndexOf('/') + 1;
   return generation === 'now' ? path : `${path.slice(0, nameStart)}.${path.slice(nameStart)}.proxroll-${generation}`;
 }
 
 /** The new key always gets a file of its own, even if key and certificate will share one. */
-function getNextKeyPath({ key, certificate }: KeyFiles): string {
+function getNextKeyPath({ key, certificate }: TlsKeyPairPaths): string {
   return getGenerationPath(key === certificate ? `${key}.key` : key, 'next');
 }
 
@@ -55,23 +55,26 @@ const safeCopyFunction = `${safeOpenFunction}\ncopy() { reach "$1"; exec 4<&3; r
  * Generates a private key. The arguments are the key file and the command that generates the key. `set -C` keeps the shell from overwriting
  * a file.
  */
-export const newKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 1; shift; exec "$@" -keyout /proc/self/fd/3';
+export const generatePrivateKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 1; shift; exec "$@" -keyout /proc/self/fd/3';
 
 /**
  * Returns the signing request in PEM format.
  *
  * @throws CommandFailedError, ShellError
  */
-export async function createKeyAndSigningRequest(hostShell: HostShell, files: KeyFiles, names: readonly string[]): Promise<string> {
+export async function createKeyAndSigningRequest(hostShell: HostShell, files: TlsKeyPairPaths, names: readonly string[]): Promise<string> {
   const altNames = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
   const key = getNextKeyPath(files);
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '-m', '700', key.slice(0, key.lastIndexOf('/'))));
+  await runCommandOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '-m', '700', key.slice(0, key.lastIndexOf('/'))),
+  );
   const argv: Argv = [
-    ...(['sh', '-c', newKeyScript, 'new', key] as const),
+    ...(['sh', '-c', generatePrivateKeyScript, 'new', key] as const),
     ...['openssl', 'req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'],
     ...['-subj', `/${buildCertificateSubject(names)}`, '-addext', `subjectAltName=${altNames}`],
   ];
-  const output = await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, ...argv));
+  const output = await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, ...argv));
   return output.slice(Math.max(0, output.indexOf('-----BEGIN')));
 }
 
@@ -96,11 +99,11 @@ export async function inspectSigningRequest(
     stdin: untrustedRequest,
   });
   if (rewritten.exitCode !== 0) return undefined;
-  const contents = await runQuery(hostShell, signingRequestQuery(rewritten.stdout));
+  const contents = await runQuery(hostShell, decodeCsrQuery(rewritten.stdout));
   return contents === undefined ? undefined : { ...contents, request: rewritten.stdout };
 }
 
-export function signingRequestQuery(request: string): Query<SigningRequest | undefined> {
+export function decodeCsrQuery(request: string): Query<SigningRequest | undefined> {
   const command = readOnlyCommand(
     commandTimeoutsMs.file,
     'openssl',
@@ -126,7 +129,7 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
 }
 
 /** Reads the public key of the newly generated private key, or `undefined` if there is none. */
-export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
+export function pendingPublicKeyQuery(files: TlsKeyPairPaths): Query<string | undefined> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'openssl', 'pkey', '-in', getNextKeyPath(files), '-pubout');
   return rawQuery(command, (result, _source, fail) => {
     if (result.exitCode === 0) return result.stdout;
@@ -139,7 +142,7 @@ export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
 export const printCertificatesScript = `[ -e "$1" ] || exit 0; sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/p' "$1"`;
 
 /** Reads the certificates in the current, next or previous certificate file. The result is empty if the file does not exist. */
-export function certificateFileQuery({ certificate }: KeyFiles, generation: KeyPairGeneration): Query<string> {
+export function certificateFileQuery({ certificate }: TlsKeyPairPaths, generation: KeyPairSlot): Query<string> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, generation)),
     (text) => text,
@@ -147,7 +150,7 @@ export function certificateFileQuery({ certificate }: KeyFiles, generation: KeyP
 }
 
 /** Reads a private key, which must never be logged. The result is `undefined` if the file does not exist. */
-export function privateKeyQuery(files: KeyFiles, generation: KeyPairGeneration): Query<string | undefined> {
+export function privateKeyQuery(files: TlsKeyPairPaths, generation: KeyPairSlot): Query<string | undefined> {
   const path = generation === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, generation);
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), undefined, (text) => text);
 }
@@ -157,13 +160,13 @@ export const savePemScript = `${safeOpenFunction}
 umask "$2"; [ -z "$3" ] || reach "$3"; rm -f "$1"; set -C; cat - \${3:+/proc/self/fd/3} >"$1"`;
 
 async function savePemFile(hostShell: HostShell, path: string, text: string, umask: '022' | '077', key = ''): Promise<void> {
-  await runOrThrow(hostShell, {
+  await runCommandOrThrow(hostShell, {
     ...mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', savePemScript, 'keep', path, umask, key),
     stdin: text,
   });
 }
 
-export async function saveNextCertificate(hostShell: HostShell, files: KeyFiles, certificate: string): Promise<void> {
+export async function saveNextCertificate(hostShell: HostShell, files: TlsKeyPairPaths, certificate: string): Promise<void> {
   const isSingleFile = files.key === files.certificate;
   await savePemFile(
     hostShell,
@@ -177,7 +180,7 @@ export async function saveNextCertificate(hostShell: HostShell, files: KeyFiles,
 /** Saves a copy of the key pair that a service such as Nginx Proxy Manager has been using, so that it can be restored. */
 export async function savePreviousKeyPair(
   hostShell: HostShell,
-  files: KeyFiles,
+  files: TlsKeyPairPaths,
   pair: { readonly certificate: string; readonly key: string },
 ): Promise<void> {
   await savePemFile(hostShell, getGenerationPath(files.key, 'before'), pair.key, '077');
@@ -211,13 +214,13 @@ export const installKeyPairScript = [
  * Replaces the live key and certificate with the new ones, and is safe to call twice. The certificate is installed last, so its presence
  * proves that the key is in place too.
  */
-export async function installNextKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
+export async function installNextKeyPair(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [
     path,
     getGenerationPath(path, 'next'),
     getGenerationPath(path, 'before'),
   ]);
-  await runOrThrow(
+  await runCommandOrThrow(
     hostShell,
     mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', installKeyPairScript, 'use', files.owner ?? '', ...paths),
   );
@@ -228,17 +231,17 @@ export const restoreKeyPairScript = `${safeCopyFunction}
 while [ $# -gt 0 ]; do if [ -e "$2" ]; then copy "$2" "$1" && rm -f "$2" || exit 1; fi; shift 2; done`;
 
 /** Restores the previous key and certificate from their backups. It is safe to call this twice. */
-export async function restorePreviousKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
+export async function restorePreviousKeyPair(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [path, getGenerationPath(path, 'before')]);
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...paths));
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...paths));
 }
 
-export async function deleteUnusedKeyFiles(hostShell: HostShell, files: KeyFiles): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...listUnusedPaths(files)));
+export async function deleteUnusedKeyFiles(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...listUnusedPaths(files)));
 }
 
 /** Lists the next and previous keys and certificates that are still on disk. */
-export function unusedKeyFilesQuery(files: KeyFiles): Query<readonly string[]> {
+export function unusedKeyFilesQuery(files: TlsKeyPairPaths): Query<readonly string[]> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', ...listUnusedPaths(files)),
     ({ exitCode, stdout }, _source, fail) => {
@@ -248,7 +251,7 @@ export function unusedKeyFilesQuery(files: KeyFiles): Query<readonly string[]> {
   );
 }
 
-function listUnusedPaths(files: KeyFiles): readonly string[] {
+function listUnusedPaths(files: TlsKeyPairPaths): readonly string[] {
   const paths = [files.key, files.certificate].flatMap((path) => [getGenerationPath(path, 'next'), getGenerationPath(path, 'before')]);
   return [...new Set([...paths, getNextKeyPath(files)])];
 }

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PasswordCredentials } from '../../../model/network/credentials.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
-import { optionalField } from '../../../clients/core/lenient-json.ts';
+import { optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface ProxyManagerCertificate {
@@ -39,27 +39,27 @@ const allKinds = Object.keys(minVersionByHostKind) as readonly HostKind[];
 
 const hostSchema = z.object({
   id: z.number(),
-  certificate_id: optionalField(z.number()),
-  domain_names: optionalField(z.array(z.string())),
-  incoming_port: optionalField(z.number()),
+  certificate_id: optionalJsonField(z.number()),
+  domain_names: optionalJsonField(z.array(z.string())),
+  incoming_port: optionalJsonField(z.number()),
   // Older versions send 1 instead of `true`.
   enabled: z.coerce.boolean(),
-  meta: optionalField(z.object({ nginx_online: optionalField(z.boolean()) })),
+  meta: optionalJsonField(z.object({ nginx_online: optionalJsonField(z.boolean()) })),
 });
 const metaSchema = z.object({
-  certificate: optionalField(z.string()),
-  certificate_key: optionalField(z.string()),
-  intermediate_certificate: optionalField(z.string()),
+  certificate: optionalJsonField(z.string()),
+  certificate_key: optionalJsonField(z.string()),
+  intermediate_certificate: optionalJsonField(z.string()),
 });
 const certificateSchema = z.object({
   id: z.number(),
   nice_name: z.string(),
   provider: z.string(),
   meta: z.unknown(),
-  proxy_hosts: optionalField(z.array(hostSchema)),
-  redirection_hosts: optionalField(z.array(hostSchema)),
-  dead_hosts: optionalField(z.array(hostSchema)),
-  streams: optionalField(z.array(hostSchema)),
+  proxy_hosts: optionalJsonField(z.array(hostSchema)),
+  redirection_hosts: optionalJsonField(z.array(hostSchema)),
+  dead_hosts: optionalJsonField(z.array(hostSchema)),
+  streams: optionalJsonField(z.array(hostSchema)),
 });
 const versionSchema = z.object({ version: z.object({ major: z.number(), minor: z.number(), revision: z.number() }) });
 const userSchema = z.object({ permissions: z.object({ visibility: z.string() }) });

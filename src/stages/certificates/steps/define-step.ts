@@ -1,7 +1,7 @@
 /** Defines a step that works on one certificate. Its server is looked up before every call, because a guest may have migrated. */
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../../config/sections/certificates.ts';
-import type { StepMemo } from '../../../model/run/event.ts';
+import type { StepRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { StepTraits } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -17,7 +17,7 @@ export interface CertificateStepInput {
   readonly target: CertificateTarget;
 }
 
-export interface CertificateStepDefinition<R extends StepMemo> {
+export interface CertificateStepDefinition<R extends StepRecoveryData> {
   remember?(input: CertificateStepInput): Promise<R>;
   run(input: CertificateStepInput, memo: R): Promise<void>;
   satisfied(input: CertificateStepInput, memo: R): Promise<StepProbeResult>;
@@ -28,7 +28,7 @@ export interface CertificateStepDefinition<R extends StepMemo> {
  *
  * @param what Completes the headline of a failure, such as `was not renewed`.
  */
-export function defineCertificateStep<R extends StepMemo>(
+export function defineCertificateStep<R extends StepRecoveryData>(
   traits: Omit<StepTraits, 'attempts' | 'work'>,
   what: string,
   { remember, run, satisfied }: CertificateStepDefinition<R>,

@@ -18,7 +18,7 @@ import { createPerRunState } from '../../../engine/per-run-state.ts';
  * The state that is saved in the journal before a certificate is installed. `fingerprint` identifies the new certificate and `before` the
  * old one. For each of `names`, `shown` has the fingerprint that clients received, or an empty string.
  */
-export type CertificateDeployment = {
+export type CertificateDeploymentRecord = {
   readonly fingerprint: string;
   readonly before: string;
   readonly names: readonly string[];
@@ -26,11 +26,11 @@ export type CertificateDeployment = {
 };
 
 /** Returns `undefined` if the deploy step has not started yet. */
-export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeployment | undefined {
-  return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeployment | undefined;
+export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeploymentRecord | undefined {
+  return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeploymentRecord | undefined;
 }
 
-export const deployCertificateHandler = defineCertificateStep<CertificateDeployment>(
+export const deployCertificateHandler = defineCertificateStep<CertificateDeploymentRecord>(
   { deadlineKeys: ['maintenance'], awaited: 'the new certificate to be installed', usuallyS: 5 },
   'was not replaced',
   {

@@ -6,7 +6,7 @@ import {
   deleteUnusedKeyFiles,
   inspectSigningRequest,
   saveNextCertificate,
-  nextPublicKeyQuery,
+  pendingPublicKeyQuery,
   createKeyAndSigningRequest,
 } from '../clients/key-files.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -19,7 +19,7 @@ import {
   isSelfSignedCertificate,
   formatRemainingValidity,
   findIssuerChain,
-  getRenewalReason,
+  getCertificateRenewalReason,
 } from '../x509.ts';
 import { signWithConfiguredCa } from '../signing.ts';
 import { getOwnNodeShell } from '../resolve-host.ts';
@@ -56,7 +56,7 @@ export const issueCertificateHandler = defineCertificateStep(
           `check the CA on ${error.host} and the settings in certificates.${step.certificate ?? ''}.ca`,
         );
       });
-      const publicKey = (await runQuery(hostShell, nextPublicKeyQuery(files))) ?? '';
+      const publicKey = (await runQuery(hostShell, pendingPublicKeyQuery(files))) ?? '';
       const nowMs = runtime.ports.clock.now();
       const problems = findCertificateProblems({ certificate, publicKey }, { names: settings.names, root, nowMs });
       if (problems.length > 0)
@@ -89,11 +89,11 @@ export const issueCertificateHandler = defineCertificateStep(
         });
     },
     satisfied: async ({ context, settings, target: { hostShell, files } }) => {
-      const publicKey = await runQuery(hostShell, nextPublicKeyQuery(files));
+      const publicKey = await runQuery(hostShell, pendingPublicKeyQuery(files));
       const certificate = await runQuery(hostShell, certificateFileQuery(files, 'next'));
       const [leaf] = parseCertificateChain(certificate) ?? [];
       const isComplete = publicKey !== undefined && leaf !== undefined && certificateHasPublicKey(leaf, publicKey);
-      if (!isComplete || getRenewalReason(leaf, settings.names, context.runtime.ports.clock.now()) !== undefined)
+      if (!isComplete || getCertificateRenewalReason(leaf, settings.names, context.runtime.ports.clock.now()) !== undefined)
         return { yes: false, seen: 'there is no new certificate yet', again: true };
       return { yes: true, detail: `valid until ${new Date(leaf.validUntilMs).toISOString().slice(0, 10)}` };
     },

@@ -9,18 +9,24 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { explainUnwritablePath, type CertificateConfig, type CertificateFilesConfig } from '../../../config/sections/certificates.ts';
+import {
+  explainPathNotWritableByService,
+  type CertificateConfig,
+  type CertificateFilesConfig,
+} from '../../../config/sections/certificates.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
-import { resolveCertificateHost, type HostLookupContext } from '../resolve-host.ts';
+import { resolveCertificateHost, type CertificateHostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
 
 export async function openFileCertificateTarget(
   { names }: CertificateConfig,
   settings: CertificateFilesConfig,
-  lookup: HostLookupContext,
+  lookup: CertificateHostLookupContext,
 ): Promise<CertificateTarget> {
   const hostShell = { shell: lookup.ports.shell, host: await resolveCertificateHost(settings.on, lookup) };
-  const unwritable = hostShell.host.own ? (explainUnwritablePath(settings.certificate) ?? explainUnwritablePath(settings.key)) : undefined;
+  const unwritable = hostShell.host.own
+    ? (explainPathNotWritableByService(settings.certificate) ?? explainPathNotWritableByService(settings.key))
+    : undefined;
   if (unwritable !== undefined)
     throw new CertificateTargetError(unwritable, 'store the certificate in a folder under /etc, and point the server to it');
   const address = await resolveHostAddress(hostShell);

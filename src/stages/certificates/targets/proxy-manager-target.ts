@@ -8,14 +8,14 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { dockerContainersQuery } from '../../../clients/linux/os-facts.ts';
-import { certificateFileQuery, savePreviousKeyPair, privateKeyQuery, type KeyFiles } from '../clients/key-files.ts';
+import { certificateFileQuery, savePreviousKeyPair, privateKeyQuery, type TlsKeyPairPaths } from '../clients/key-files.ts';
 import { ProxyManagerClient, type ProxyManagerSession, type ProxyManagerCertificate } from '../clients/proxy-manager.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { NginxProxyManagerConfig } from '../../../config/sections/certificates.ts';
 import { parseCertificateChain, certificateNameCovers, findKeyPairProblem } from '../x509.ts';
 import { resolveHostAddress } from './file-target.ts';
-import { resolveCertificateHost, getOwnNodeShell, type HostLookupContext } from '../resolve-host.ts';
+import { resolveCertificateHost, getOwnNodeShell, type CertificateHostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
 
 /** New keys are kept in this folder on the local node until they are uploaded. */
@@ -27,7 +27,7 @@ export async function openProxyManagerTarget(
   settings: NginxProxyManagerConfig,
   account: PasswordCredentials,
   session: ProxyManagerSession,
-  lookup: HostLookupContext,
+  lookup: CertificateHostLookupContext,
 ): Promise<CertificateTarget> {
   const { shell, http } = lookup.ports;
   const guestShell = settings.vmid === undefined ? undefined : { shell, host: await resolveCertificateHost(settings.vmid, lookup) };
@@ -41,7 +41,7 @@ export async function openProxyManagerTarget(
       `the account ${account.user} sees only its own items, so proxroll cannot tell whether the certificate already exists`,
       'let that account see all items: Users > Edit Permissions > Item Visibility',
     );
-  const files: KeyFiles = { certificate: `${stagingFolder}/${name}/certificate.pem`, key: `${stagingFolder}/${name}/key.pem` };
+  const files: TlsKeyPairPaths = { certificate: `${stagingFolder}/${name}/certificate.pem`, key: `${stagingFolder}/${name}/key.pem` };
   const hostShell = getOwnNodeShell(lookup);
   const hosts = (entry?.hosts ?? []).filter(({ served }) => served);
   const servedNames = [...new Set(hosts.flatMap((proxyHost) => proxyHost.names))];

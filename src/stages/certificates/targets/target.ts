@@ -1,12 +1,12 @@
 /** A target is the server that uses a certificate. Each kind of server stores it differently, but all are verified by a TLS handshake. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ServerAddress } from '../../../ports/net.ts';
-import type { KeyFiles } from '../clients/key-files.ts';
+import type { TlsKeyPairPaths } from '../clients/key-files.ts';
 
 export interface CertificateTarget {
   /** The host on which the new private key is generated. */
   readonly hostShell: HostShell;
-  readonly files: KeyFiles;
+  readonly files: TlsKeyPairPaths;
   /** The installed PEM chain, or empty if there is none. The server may not have loaded it yet. */
   readonly certificate: string;
   /** Clients connect to this address and should get the certificate under each of `names`. */

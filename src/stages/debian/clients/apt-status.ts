@@ -7,7 +7,7 @@ import { isValidPackageName } from '../../../model/text/untrusted-text.ts';
 import type { AptProgress } from '../../../model/run/progress.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { matchOrThrow, optionalFileQuery, type Query, type OutputOrigin } from '../../../clients/core/query.ts';
+import { matchOutputOrThrow, optionalFileQuery, type Query, type CommandOutputOrigin } from '../../../clients/core/query.ts';
 
 export const aptStatusFile = '/run/proxroll-apt';
 
@@ -45,8 +45,8 @@ const aptActionPatterns: readonly (readonly [RegExp, AptProgress['action']])[] =
   [/^(Preparing|Unpacking|Installing) /, 'unpacking'],
 ];
 
-export function parseAptProgress(text: string, source: OutputOrigin): AptProgress | undefined {
-  const [unpacked, configured, last] = matchOrThrow(text, /^(\d{1,6}) (\d{1,6}) (.*)$/m, 'what apt does', source);
+export function parseAptProgress(text: string, source: CommandOutputOrigin): AptProgress | undefined {
+  const [unpacked, configured, last] = matchOutputOrThrow(text, /^(\d{1,6}) (\d{1,6}) (.*)$/m, 'what apt does', source);
   const [, file, of] = /^dlstatus:\d+:[\d.]+:Retrieving file (\d{1,6}) of (\d{1,6})/.exec(last) ?? [];
   if (file !== undefined) return { action: 'downloading', count: Number(file), of: Number(of) };
   const [, name = '', message = ''] = /^pmstatus:([^:]*):[\d.]+:(.*)$/.exec(last) ?? [];

@@ -4,18 +4,18 @@ import type { ShellCommand } from '../../../ports/shell.ts';
 import {
   mutatingCommand,
   readOnlyCommand,
-  runOrThrow,
-  assertNotOption,
+  runCommandOrThrow,
+  assertNotCliOption,
   commandTimeoutsMs,
   type HostShell,
 } from '../../../clients/core/command.ts';
 import {
   rawQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   optionalFileQuery,
   textQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
 } from '../../../clients/core/query.ts';
 
@@ -36,7 +36,7 @@ export function exporterPackageQuery(kind: ExporterName): Query<ExporterPackageS
     ({ exitCode, stdout, stderr }, source, fail) => {
       if (exitCode === 1 && /no packages found matching/.test(stderr)) return { is: 'absent' };
       if (exitCode !== 0) throw fail();
-      const [state, version] = matchOrThrow(stdout, /^(\S+) *\t\S+\t(\S*)$/m, 'the state of a package', source);
+      const [state, version] = matchOutputOrThrow(stdout, /^(\S+) *\t\S+\t(\S*)$/m, 'the state of a package', source);
       if (/^.[nc]$/.test(state)) return { is: 'absent' };
       return { is: /^.i$/.test(state) ? 'whole' : 'half', version };
     },
@@ -51,11 +51,11 @@ export function getExporterDefaultsPath(kind: ExporterName): string {
  * Returns the path of the systemd drop-in that adds a delay between restarts. Without it, systemd restarts a failing exporter five times
  * within a second and then gives up.
  */
-export function getRestartDropInPath(kind: ExporterName): string {
+export function getExporterRestartDropInPath(kind: ExporterName): string {
   return `/etc/systemd/system/${getExporterPackageName(kind)}.service.d/proxroll.conf`;
 }
 
-export const restartDropInContent = `# Made by proxroll: at a start of the machine its address may not be there yet.
+export const exporterRestartDropInContent = `# Made by proxroll: at a start of the machine its address may not be there yet.
 [Service]
 Restart=on-failure
 RestartSec=5s
@@ -63,7 +63,7 @@ RestartSec=5s
 
 export function fileContentQuery(path: string): Query<string | undefined> {
   return {
-    ...optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', assertNotOption(path)), undefined, (text) => text),
+    ...optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', assertNotCliOption(path)), undefined, (text) => text),
     keepsLongLines: true,
   };
 }
@@ -83,7 +83,7 @@ export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceS
     readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', getExporterPackageName(kind), `--property=${properties}`),
     (text, source) => {
       const { LoadState: load = '', ActiveState: active = '', MainPID: pid = '', UnitFileState: state = '' } = parseUnitProperties(text);
-      if (load === '' || active === '' || !/^\d+$/.test(pid)) throw unparsableOutput(source, 'the state of a service', text);
+      if (load === '' || active === '' || !/^\d+$/.test(pid)) throw createUnparsableOutputError(source, 'the state of a service', text);
       return {
         is: active === 'active' ? 'running' : active === 'failed' ? 'failed' : active === 'inactive' ? 'down' : 'trying',
         starts: load === 'masked' || /^masked/.test(state) ? 'masked' : state === 'enabled' ? 'yes' : 'no',
@@ -119,7 +119,7 @@ export interface MetricsResponse {
 
 export function exporterMetricsQuery(kind: ExporterName, address: string, port: number): Query<MetricsResponse> {
   const name = `${kind}_exporter_build_info`;
-  const argv = ['timeout', '10', 'bash', '-c', fetchMetricsScript, 'metrics', assertNotOption(address), `${port}`, name] as const;
+  const argv = ['timeout', '10', 'bash', '-c', fetchMetricsScript, 'metrics', assertNotCliOption(address), `${port}`, name] as const;
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, ...argv), ({ exitCode, stdout }, _source, fail) => {
     if (exitCode === 7 || exitCode === 124) return { status: 0, isExpectedExporter: false };
     if (exitCode !== 0) throw fail();
@@ -137,14 +137,14 @@ export function exporterMetricsQuery(kind: ExporterName, address: string, port: 
  * @throws CommandFailedError, ShellError
  */
 export async function replaceFileOnHost(hostShell: HostShell, path: string, text: string): Promise<void> {
-  const temporaryPath = `${assertNotOption(path)}.proxroll-new`;
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
-  await runOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', temporaryPath), stdin: text });
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mv', '-f', temporaryPath, path));
+  const temporaryPath = `${assertNotCliOption(path)}.proxroll-new`;
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
+  await runCommandOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', temporaryPath), stdin: text });
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mv', '-f', temporaryPath, path));
 }
 
 export function removeFileCommand(path: string): ShellCommand {
-  return mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', assertNotOption(path));
+  return mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', assertNotCliOption(path));
 }
 
 export const daemonReloadCommand = mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'daemon-reload');

@@ -1,6 +1,6 @@
 /** Lists the scrape targets through the `targets` endpoint of the Prometheus HTTP API. It was checked with Prometheus 2.42 and 2.53. */
 import { z } from 'zod';
-import type { HeaderCredentials } from '../../../model/network/credentials.ts';
+import type { AuthorizationHeaderCredentials } from '../../../model/network/credentials.ts';
 import { HttpRequestError, type Http } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, WebServiceError } from '../../../clients/core/web-service.ts';
 
@@ -33,7 +33,7 @@ const targetsSchema = z.object({
   }),
 });
 
-export interface PrometheusConnection extends HeaderCredentials {
+export interface PrometheusConnection extends AuthorizationHeaderCredentials {
   readonly server: string;
 }
 

@@ -1,17 +1,17 @@
 /** Writes an exporter's flags and restarts its service. The old settings are saved in the journal first. */
-import { runOrThrow, type HostShell } from '../../../clients/core/command.ts';
+import { runCommandOrThrow, type HostShell } from '../../../clients/core/command.ts';
 import {
   getExporterDefaultsPath,
   exporterServiceCommand,
-  getRestartDropInPath,
+  getExporterRestartDropInPath,
   daemonReloadCommand,
   replaceFileOnHost,
 } from '../clients/exporter-service.ts';
 import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import type { StepMemo } from '../../../model/run/event.ts';
-import { getExporterFilesToWrite, runsWithConfiguredFlags } from '../exporter-state.ts';
+import type { StepRecoveryData } from '../../../model/run/event.ts';
+import { getExporterFilesToWrite, exporterRunsWithConfiguredFlags } from '../exporter-state.ts';
 import { assertExporterPortFree } from './install.ts';
-import { observeExporter, type LocatedExporter } from './locate.ts';
+import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
 
 export const exporterConfigStepTraits = {
   deadlineKeys: ['maintenance'],
@@ -21,7 +21,7 @@ export const exporterConfigStepTraits = {
 } as const;
 
 /** The exporter's settings before the change. They are saved in the journal, so that a failed change can be undone. */
-export interface PreviousExporterSettings extends StepMemo {
+export interface PreviousExporterSettings extends StepRecoveryData {
   readonly defaults: string;
   readonly hadPatience: boolean;
   readonly ran: boolean;
@@ -37,25 +37,26 @@ export const configureExporterHandler: MachineStepHandler = {
     return { defaults, hadPatience: patience !== undefined, ran: service.is === 'running', started: service.starts === 'yes' };
   },
   run: async (step, _memo, context) => {
-    const { hostShell, id, state } = await observeExporter(step, context);
+    const { hostShell, id, state } = await locateAndReadExporter(step, context);
     const due = getExporterFilesToWrite(id, state);
     for (const [path, text] of Object.entries(due)) {
       await replaceFileOnHost(hostShell, path, text);
-      if (path === getRestartDropInPath(id.kind)) await runOrThrow(hostShell, daemonReloadCommand);
+      if (path === getExporterRestartDropInPath(id.kind)) await runCommandOrThrow(hostShell, daemonReloadCommand);
     }
     const defaults = due[getExporterDefaultsPath(id.kind)] ?? state.defaults ?? '';
-    if (state.service.starts !== 'yes') await runOrThrow(hostShell, exporterServiceCommand(id.kind, 'enable'));
-    if (state.service.is !== 'running' || !runsWithConfiguredFlags(defaults, state.commandLine)) await restartExporter(hostShell, id);
+    if (state.service.starts !== 'yes') await runCommandOrThrow(hostShell, exporterServiceCommand(id.kind, 'enable'));
+    if (state.service.is !== 'running' || !exporterRunsWithConfiguredFlags(defaults, state.commandLine))
+      await restartExporter(hostShell, id);
   },
   probe: async (step, _memo, context) => {
-    const { id, state } = await observeExporter(step, context);
+    const { id, state } = await locateAndReadExporter(step, context);
     if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
       return { yes: false, seen: 'the settings have not been written yet', again: true };
     if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
     // A crashing service is left to the verification step, which reports why it fails.
     if (state.service.is !== 'running')
       return state.service.is === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
-    return runsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
+    return exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
       ? { yes: true }
       : { yes: false, seen: 'the exporter is still running with its old settings', again: true };
   },
@@ -69,5 +70,5 @@ export const configureExporterHandler: MachineStepHandler = {
 /** The failed state is reset first, because systemd's start rate limit would otherwise refuse the restart. */
 export async function restartExporter(hostShell: HostShell, { kind }: LocatedExporter['id']): Promise<void> {
   await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
-  await runOrThrow(hostShell, exporterServiceCommand(kind, 'restart'));
+  await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'restart'));
 }

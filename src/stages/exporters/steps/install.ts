@@ -11,7 +11,7 @@ import {
 import { exporterPackageQuery } from '../clients/exporter-service.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import { exporterUnitName, refreshUnitName } from '../../../clients/linux/unit-names.ts';
+import { exporterUnitName, packageListRefreshUnitName } from '../../../clients/linux/unit-names.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
@@ -24,20 +24,20 @@ import { removeDpkgRepairUnit, checkDpkgRepair, startDpkgRepair } from '../../de
 import {
   removeSystemdJob,
   readSystemdJobState,
-  waitingForPackageLock,
-  retryAfterPackageLock,
+  buildPackageLockWaitResult,
+  buildPackageLockRetryResult,
   startSystemdJob,
-  jobStillRunningResult,
+  buildJobStillRunningResult,
 } from '../../debian/systemd-job.ts';
 import { findExporterPortConflict } from '../exporter-state.ts';
-import { observeExporter, locateExporter, type LocatedExporter } from './locate.ts';
+import { locateAndReadExporter, locateExporter, type LocatedExporter } from './locate.ts';
 
 const refreshListsHandler = createAptRefreshHandler();
 
 export const refreshExporterListsHandler: MachineStepHandler = {
   traits: traitsByStepKind.refresh,
   run: async (step, _memo, context) =>
-    startSystemdJob((await locateExporter(step, context)).hostShell, refreshUnitName(context.state().run), aptUpdateArgv()),
+    startSystemdJob((await locateExporter(step, context)).hostShell, packageListRefreshUnitName(context.state().run), aptUpdateArgv()),
   probe: async (step, memo, context) => {
     const { id } = await locateExporter(step, context);
     return refreshListsHandler.probe({ node: id.on }, memo, context);
@@ -76,7 +76,7 @@ export const installExporterHandler: MachineStepHandler = {
     const { hostShell, id } = await locateExporter(step, context);
     const unit = exporterUnitName(id.kind, context.state().run);
     const state = await readSystemdJobState(hostShell, unit);
-    if (state.kind === 'working') return jobStillRunningResult(unit, id.on);
+    if (state.kind === 'working') return buildJobStillRunningResult(unit, id.on);
     if (state.kind === 'absent') {
       const repair = await checkDpkgRepair(id.on, context);
       if (typeof repair === 'object') return repair;
@@ -86,14 +86,14 @@ export const installExporterHandler: MachineStepHandler = {
     if (packageState.is === 'whole') return { yes: true, ...(packageState.version === undefined ? {} : { detail: packageState.version }) };
     if (state.kind !== 'failed') {
       const audit = await runQuery(hostShell, dpkgAuditQuery);
-      if (wasDpkgBusyDuringAudit(audit)) return waitingForPackageLock('dpkg', id.on, 'another process');
+      if (wasDpkgBusyDuringAudit(audit)) return buildPackageLockWaitResult('dpkg', id.on, 'another process');
       return {
         yes: false,
         seen: packageState.is === 'half' ? 'the package is only partly installed' : 'the package is not installed',
         again: true,
       };
     }
-    if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', id.on, state.failure.by);
+    if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', id.on, state.failure.by);
     if (state.killed || state.failure.kind === 'interrupted')
       return { yes: false, seen: `apt-get was interrupted: ${state.cause}`, again: true };
     throw new PauseError('upgrade.failed', {
@@ -133,17 +133,17 @@ function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: str
 }
 
 /** @throws PauseError if another program uses the exporter's port. */
-export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof observeExporter> {
-  const exporter = await observeExporter(step, context);
+export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof locateAndReadExporter> {
+  const exporter = await locateAndReadExporter(step, context);
   const conflict = findExporterPortConflict(exporter.id, exporter.state);
   if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
     what: `the port for ${step.node} is already in use`,
     seen: `it is used by ${conflict}`,
-    next: formatPortConflictFix(exporter.id.kind),
+    next: formatExporterPortConflictHint(exporter.id.kind),
   });
 }
 
-export function formatPortConflictFix(kind: LocatedExporter['id']['kind']): string {
+export function formatExporterPortConflictHint(kind: LocatedExporter['id']['kind']): string {
   return `stop that program, or choose another port with exporters.${kind}.listen, such as 192.0.2.0/24:9200`;
 }

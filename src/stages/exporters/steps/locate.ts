@@ -20,7 +20,7 @@ export async function locateExporter(step: MachineStep, context: RunContext): Pr
   return { hostShell: getHostShell(context, id.on), id };
 }
 
-export async function observeExporter(
+export async function locateAndReadExporter(
   step: MachineStep,
   context: RunContext,
 ): Promise<LocatedExporter & { readonly state: ExporterState }> {

@@ -1,9 +1,9 @@
 /** Restores the settings of an exporter that stopped working after a change. A newly installed exporter is disabled instead. */
-import { runOrThrow } from '../../../clients/core/command.ts';
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import {
   getExporterDefaultsPath,
   exporterServiceCommand,
-  getRestartDropInPath,
+  getExporterRestartDropInPath,
   daemonReloadCommand,
   removeFileCommand,
   replaceFileOnHost,
@@ -13,12 +13,12 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import type { UndoPlan } from '../../../engine/runtime.ts';
+import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
-import { runsWithConfiguredFlags, type ExporterState } from '../exporter-state.ts';
+import { exporterRunsWithConfiguredFlags, type ExporterState } from '../exporter-state.ts';
 import { describeExporterTimeout } from './verify.ts';
 import { exporterConfigStepTraits, restartExporter, type PreviousExporterSettings } from './configure.ts';
-import { observeExporter, type LocatedExporter } from './locate.ts';
+import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
 
 /** Returns `undefined` if nothing was changed, or if the exporter itself works. */
 export function planExporterUndo(
@@ -26,7 +26,7 @@ export function planExporterUndo(
   { code, reason }: Pick<PauseError, 'code' | 'reason'>,
   context: RunContext,
   handlers: Readonly<Record<'put-back' | 'switch-off', MachineStepHandler>>,
-): UndoPlan | undefined {
+): MachineUndoPlan | undefined {
   const { exporter, guest } = step;
   if (exporter === undefined || code !== 'rejoin.deadline' || getPreviousSettings(step, context) === undefined) return undefined;
   const isNew = context.state().steps.has(getSiblingStepId(step, 'install'));
@@ -58,20 +58,20 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   remember: (step, context) => Promise.resolve(getPreviousSettings(step, context) ?? {}),
   run: async (step, memo, context) => {
     const before = memo as PreviousExporterSettings;
-    const { hostShell, id, state } = await observeExporter(step, context);
+    const { hostShell, id, state } = await locateAndReadExporter(step, context);
     const { kind } = id;
     if ((state.defaults ?? '') !== before.defaults) await replaceFileOnHost(hostShell, getExporterDefaultsPath(kind), before.defaults);
     if (state.patience !== undefined && !before.hadPatience) {
-      await runOrThrow(hostShell, removeFileCommand(getRestartDropInPath(kind)));
-      await runOrThrow(hostShell, daemonReloadCommand);
+      await runCommandOrThrow(hostShell, removeFileCommand(getExporterRestartDropInPath(kind)));
+      await runCommandOrThrow(hostShell, daemonReloadCommand);
     }
-    if (!before.started && state.service.starts === 'yes') await runOrThrow(hostShell, exporterServiceCommand(kind, 'disable'));
-    if (before.ran && (state.service.is !== 'running' || !runsWithConfiguredFlags(before.defaults, state.commandLine)))
+    if (!before.started && state.service.starts === 'yes') await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'disable'));
+    if (before.ran && (state.service.is !== 'running' || !exporterRunsWithConfiguredFlags(before.defaults, state.commandLine)))
       await restartExporter(hostShell, id);
     if (!before.ran) await stopExporter(hostShell, id);
   },
   probe: async (step, memo, context) => {
-    const { state } = await observeExporter(step, context);
+    const { state } = await locateAndReadExporter(step, context);
     const problem = findUnrestoredSetting(memo as PreviousExporterSettings, state);
     return problem === undefined ? { yes: true } : { yes: false, seen: problem, again: true };
   },
@@ -86,11 +86,13 @@ function findUnrestoredSetting(before: PreviousExporterSettings, state: Exporter
   if (state.patience !== undefined && !before.hadPatience) return "proxroll's systemd drop-in has not been removed";
   if (!before.ran) return state.service.is === 'down' ? undefined : 'the exporter service has not stopped';
   if (state.service.is !== 'running') return 'the exporter service is not running';
-  return runsWithConfiguredFlags(before.defaults, state.commandLine) ? undefined : 'the exporter is not running with its previous settings';
+  return exporterRunsWithConfiguredFlags(before.defaults, state.commandLine)
+    ? undefined
+    : 'the exporter is not running with its previous settings';
 }
 
 async function stopExporter(hostShell: LocatedExporter['hostShell'], { kind }: LocatedExporter['id']): Promise<void> {
-  await runOrThrow(hostShell, exporterServiceCommand(kind, 'stop'));
+  await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'stop'));
   // Without the reset, systemd would keep listing the exporter as a failed unit.
   await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
 }
@@ -99,12 +101,12 @@ export const disableExporterHandler: MachineStepHandler = {
   traits: { ...exporterConfigStepTraits, awaited: 'the exporter service to stop', restoresNode: true },
   pollMs: 2000,
   run: async (step, _memo, context) => {
-    const { hostShell, id } = await observeExporter(step, context);
-    await runOrThrow(hostShell, exporterServiceCommand(id.kind, 'disable'));
+    const { hostShell, id } = await locateAndReadExporter(step, context);
+    await runCommandOrThrow(hostShell, exporterServiceCommand(id.kind, 'disable'));
     await stopExporter(hostShell, id);
   },
   probe: async (step, _memo, context) => {
-    const { service } = (await observeExporter(step, context)).state;
+    const { service } = (await locateAndReadExporter(step, context)).state;
     return service.is === 'down' && service.starts !== 'yes'
       ? { yes: true }
       : { yes: false, seen: 'the exporter service is still running or enabled', again: true };

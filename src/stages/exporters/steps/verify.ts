@@ -15,7 +15,7 @@ import {
   readPrometheusTargets,
   type ExporterEndpoint,
 } from '../scrape-status.ts';
-import { observeExporter, type LocatedExporter } from './locate.ts';
+import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
@@ -41,7 +41,7 @@ export const verifyExporterHandler: MachineStepHandler = {
   pollMs: 2000,
   run: () => Promise.resolve(),
   probe: async (step, _memo, context) => {
-    const { hostShell, id, state } = await observeExporter(step, context);
+    const { hostShell, id, state } = await locateAndReadExporter(step, context);
     const problem = findExporterProblem(id, state);
     const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
     if (problem === undefined)
@@ -85,7 +85,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
   traits: { ...about, awaited: 'Prometheus to scrape the exporter', usuallyS: 60 },
   pollMs: 5000,
   remember: async (step, context) => {
-    const { id, state } = await observeExporter(step, context);
+    const { id, state } = await locateAndReadExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     // A new scrape is recognized by a changed timestamp, so Prometheus's clock need not agree with ours.
     return {
@@ -95,7 +95,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
   },
   run: () => Promise.resolve(),
   probe: async (step, memo, context): Promise<StepProbeResult> => {
-    const { id, state } = await observeExporter(step, context);
+    const { id, state } = await locateAndReadExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
       if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };

@@ -1,14 +1,14 @@
 /** Reads the health of Linux software RAID (md) arrays, of btrfs file systems, and of disks through SMART. */
 import { z } from 'zod';
-import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { lenientNumber, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { lenientNumber, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import {
   rawQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   optionalFileQuery,
   textQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
 } from '../../../clients/core/query.ts';
 
@@ -25,7 +25,7 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/mdstat'),
   [],
   (stdout, source) => {
-    if (!stdout.startsWith('Personalities')) throw unparsableOutput(source, 'the first line', stdout);
+    if (!stdout.startsWith('Personalities')) throw createUnparsableOutputError(source, 'the first line', stdout);
     return stdout
       .split(/^(?=md\S* : )/m)
       .slice(1)
@@ -49,10 +49,10 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const byDevice = new Map<string, string>();
     const lines = nonEmptyLines(text);
-    if (lines.length === 0) throw unparsableOutput(source, 'a mount', text);
+    if (lines.length === 0) throw createUnparsableOutputError(source, 'a mount', text);
     for (const line of lines) {
       const [device = '', mountPoint = '', kind] = line.split(' ');
-      if (!mountPoint.startsWith('/')) throw unparsableOutput(source, 'a mount', line);
+      if (!mountPoint.startsWith('/')) throw createUnparsableOutputError(source, 'a mount', line);
       // A file system appears once for every mounted subvolume.
       if (kind === 'btrfs' && !byDevice.has(device))
         byDevice.set(
@@ -69,7 +69,7 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
  * with btrfs-progs 6.2 and 6.14.
  */
 export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
-  return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotOption(mount)), (text) =>
+  return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotCliOption(mount)), (text) =>
     /^(Status:\s+running|ETA:|Time left:)/m.test(text),
   );
 }
@@ -77,9 +77,9 @@ export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
 /** The format was recorded with btrfs-progs 6.2 and 6.14. */
 export function btrfsMissingBytesQuery(mount: string): Query<number> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'filesystem', 'usage', '-b', assertNotOption(mount)),
+    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'filesystem', 'usage', '-b', assertNotCliOption(mount)),
     (text, source) => {
-      const [bytes] = matchOrThrow(text, /^[ \t]*Device missing:\s+(\d+)$/m, 'Device missing', source);
+      const [bytes] = matchOutputOrThrow(text, /^[ \t]*Device missing:\s+(\d+)$/m, 'Device missing', source);
       return Number(bytes);
     },
   );
@@ -101,7 +101,7 @@ const statsSchema = z.object({
 /** Counts each device's errors since its counters were reset. The format was recorded with btrfs-progs 6.2 and 6.14. */
 export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<string, number>>> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', '--format', 'json', 'device', 'stats', assertNotOption(mount)),
+    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', '--format', 'json', 'device', 'stats', assertNotCliOption(mount)),
     (text, source) =>
       Object.fromEntries(
         parseJsonOutput(statsSchema, text, source)['device-stats'].map(({ device, ...errors }) => [
@@ -112,7 +112,7 @@ export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<str
   );
 }
 
-const disksSchema = z.object({ devices: optionalField(z.array(z.object({ name: z.string() }))) });
+const disksSchema = z.object({ devices: optionalJsonField(z.array(z.object({ name: z.string() }))) });
 
 /** Lists the disks that `smartctl` finds, or none if smartmontools is not installed. Source: `man smartctl`. */
 export const smartDisksQuery: Query<readonly string[]> = rawQuery(
@@ -124,7 +124,7 @@ export const smartDisksQuery: Query<readonly string[]> = rawQuery(
   },
 );
 
-const healthSchema = z.object({ smart_status: optionalField(z.object({ passed: z.boolean() })) });
+const healthSchema = z.object({ smart_status: optionalJsonField(z.object({ passed: z.boolean() })) });
 
 /**
  * Checks whether a disk passes its SMART health check. The result is `undefined` for a disk without SMART data, like most virtual disks.
@@ -132,7 +132,7 @@ const healthSchema = z.object({ smart_status: optionalField(z.object({ passed: z
  */
 export function smartHealthQuery(disk: string): Query<boolean | undefined> {
   return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--health', assertNotOption(disk)),
+    readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--health', assertNotCliOption(disk)),
     ({ stdout }, source) => parseJsonOutput(healthSchema, stdout, source).smart_status?.passed,
   );
 }

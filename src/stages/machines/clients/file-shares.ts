@@ -1,14 +1,14 @@
 /** Finds the clients that are writing to a file server over SMB or NFS. */
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { lenientString, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { lenientString, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import {
   rawQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   optionalFileQuery,
   textQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
 } from '../../../clients/core/query.ts';
 
@@ -25,15 +25,15 @@ export interface SambaWriter {
 
 const openFileSchema = z.object({
   server_id: z.object({ pid: lenientString }),
-  access_mask: z.object({ WRITE_DATA: optionalField(z.boolean()), APPEND_DATA: optionalField(z.boolean()) }),
+  access_mask: z.object({ WRITE_DATA: optionalJsonField(z.boolean()), APPEND_DATA: optionalJsonField(z.boolean()) }),
 });
 const statusSchema = z.object({
   sessions: z.record(
     z.string(),
-    z.object({ server_id: z.object({ pid: lenientString }), username: optionalField(z.string()), remote_machine: z.string() }),
+    z.object({ server_id: z.object({ pid: lenientString }), username: optionalJsonField(z.string()), remote_machine: z.string() }),
   ),
   // Samba omits this key if it has never had a client.
-  open_files: optionalField(
+  open_files: optionalJsonField(
     z.record(z.string(), z.object({ service_path: z.string(), filename: z.string(), opens: z.record(z.string(), openFileSchema) })),
   ),
 });
@@ -71,7 +71,7 @@ const writeAccessMask = 0x2 | 0x4;
 export const legacySambaWritersQuery: Query<readonly SambaWriter[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'smbstatus'),
   (stdout, source) => {
-    if (!/^\s*Samba version /.test(stdout)) throw unparsableOutput(source, 'its version', stdout);
+    if (!/^\s*Samba version /.test(stdout)) throw createUnparsableOutputError(source, 'its version', stdout);
     const rows = nonEmptyLines(stdout).map((line) => line.trim().split(/ {2,}/));
     const clients = new Map(
       rows.flatMap(([pid = '', user = '', ...columns]) => {
@@ -94,7 +94,7 @@ export const legacySambaWritersQuery: Query<readonly SambaWriter[]> = textQuery(
 export const nfsBytesWrittenQuery: Query<number | undefined> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/net/rpc/nfsd'),
   undefined,
-  (text, source) => Number(matchOrThrow(text, /^io \d+ (\d+)$/m, 'io', source)[0]),
+  (text, source) => Number(matchOutputOrThrow(text, /^io \d+ (\d+)$/m, 'io', source)[0]),
 );
 
 /** Lists the addresses that are connected to the NFS port. Source: `man ss`. */
@@ -102,7 +102,7 @@ export const nfsClientsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ss', '-H', '-t', '-n', 'state', 'established', 'sport', '=', ':2049'),
   (text, source) => {
     const addresses = nonEmptyLines(text).map((line) => {
-      const [address] = matchOrThrow(line, /^\d+\s+\d+\s+\S+:2049\s+(\S+):\d+/, 'a connection', source);
+      const [address] = matchOutputOrThrow(line, /^\d+\s+\d+\s+\S+:2049\s+(\S+):\d+/, 'a connection', source);
       return address.replace(/^\[(?:::ffff:)?|\]$/g, '');
     });
     return [...new Set(addresses)].sort();

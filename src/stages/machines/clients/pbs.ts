@@ -1,10 +1,10 @@
 /** Queries and controls a Proxmox Backup Server: its datastores, jobs, certificate and daemon. */
 import { z } from 'zod';
 import type { ShellCommand } from '../../../ports/shell.ts';
-import { mutatingCommand, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { backupServerPackage } from '../../../clients/proxmox/backup-server.ts';
-import { lenientNumber, jsonQuery, optionalField } from '../../../clients/core/lenient-json.ts';
-import { matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { lenientNumber, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
+import { matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 const managerProgram = 'proxmox-backup-manager';
 const jsonOutputArgs = ['--output-format', 'json'] as const;
@@ -21,14 +21,14 @@ export interface PbsDatastore {
  */
 export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'datastore', 'list', ...jsonOutputArgs),
-  z.array(z.object({ name: z.string(), 'maintenance-mode': optionalField(z.string()) })),
+  z.array(z.object({ name: z.string(), 'maintenance-mode': optionalJsonField(z.string()) })),
   (stores) => stores.map(({ name, 'maintenance-mode': maintenance }) => ({ name, ...(maintenance === undefined ? {} : { maintenance }) })),
 );
 
 const maintenanceMessage = 'proxroll';
 
 /** Returns whether proxroll, not an administrator, set the datastore's maintenance mode. The mode's message shows which. */
-export function isTakenOfflineByProxroll({ maintenance = '' }: PbsDatastore): boolean {
+export function isDatastoreTakenOfflineByProxroll({ maintenance = '' }: PbsDatastore): boolean {
   return new RegExp(`\\bmessage="?${maintenanceMessage}\\b`).test(maintenance);
 }
 
@@ -40,7 +40,7 @@ export function takeDatastoreOfflineCommand(store: string, run: string): ShellCo
     managerProgram,
     'datastore',
     'update',
-    assertNotOption(store),
+    assertNotCliOption(store),
     '--maintenance-mode',
     mode,
   );
@@ -52,7 +52,7 @@ export function bringDatastoreOnlineCommand(store: string): ShellCommand {
     managerProgram,
     'datastore',
     'update',
-    assertNotOption(store),
+    assertNotCliOption(store),
     '--delete',
     'maintenance-mode',
   );
@@ -64,9 +64,9 @@ function apiGetCommand(path: string): ShellCommand {
 }
 
 /** Lists the datastores that are mounted and report no error. */
-export const usableDatastoresQuery: Query<readonly string[]> = jsonQuery(
+export const pbsUsableDatastoresQuery: Query<readonly string[]> = jsonQuery(
   apiGetCommand('/status/datastore-usage'),
-  z.array(z.object({ store: z.string(), error: optionalField(z.string()), 'mount-status': optionalField(z.string()) })),
+  z.array(z.object({ store: z.string(), error: optionalJsonField(z.string()), 'mount-status': optionalJsonField(z.string()) })),
   (stores) =>
     stores
       .filter((store) => store.error === undefined && store['mount-status'] !== 'notmounted')
@@ -75,7 +75,7 @@ export const usableDatastoresQuery: Query<readonly string[]> = jsonQuery(
 );
 
 /** Counts the active reads and writes on a datastore, including those of clients that have no task, such as a mounted backup. */
-export function datastoreOperationsQuery(store: string): Query<number> {
+export function pbsActiveOperationCountQuery(store: string): Query<number> {
   return jsonQuery(
     apiGetCommand(`/admin/datastore/${store}/active-operations`),
     z.object({ read: lenientNumber, write: lenientNumber }),
@@ -94,16 +94,17 @@ export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
   z.array(
     z.object({
       Package: z.string(),
-      Version: optionalField(z.string()),
-      OldVersion: optionalField(z.string()),
-      ExtraInfo: optionalField(z.string()),
+      Version: optionalJsonField(z.string()),
+      OldVersion: optionalJsonField(z.string()),
+      ExtraInfo: optionalJsonField(z.string()),
     }),
   ),
   (packages, source) => {
     const server = packages.find((entry) => entry.Package === backupServerPackage);
     const [, running] = /^running version: (\S+)/.exec(server?.ExtraInfo ?? '') ?? [];
     const installed = (server?.OldVersion ?? server?.Version)?.replace(/-[^-]*$/, '');
-    if (running === undefined || installed === undefined) throw unparsableOutput(source, backupServerPackage, JSON.stringify(server));
+    if (running === undefined || installed === undefined)
+      throw createUnparsableOutputError(source, backupServerPackage, JSON.stringify(server));
     return { installed, running };
   },
 );
@@ -112,7 +113,7 @@ export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
 export const pbsFingerprintQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'cert', 'info'),
   (text, source) => {
-    const [fingerprint] = matchOrThrow(text, /^Fingerprint \(sha256\): ([0-9a-f:]+)$/im, 'Fingerprint', source);
+    const [fingerprint] = matchOutputOrThrow(text, /^Fingerprint \(sha256\): ([0-9a-f:]+)$/im, 'Fingerprint', source);
     return fingerprint;
   },
 );
@@ -124,7 +125,7 @@ export interface ScheduledServerJob {
 }
 
 const jobsSchema = z.array(
-  z.object({ store: optionalField(z.string()), 'next-run': optionalField(lenientNumber), disable: optionalField(z.boolean()) }),
+  z.object({ store: optionalJsonField(z.string()), 'next-run': optionalJsonField(lenientNumber), disable: optionalJsonField(z.boolean()) }),
 );
 
 function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledServerJob[]> {

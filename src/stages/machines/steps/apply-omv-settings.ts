@@ -8,8 +8,8 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
-import { removeSystemdJob, readSystemdJobState, startSystemdJob, jobStillRunningResult } from '../../debian/systemd-job.ts';
-import { getBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
+import { getMachineBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
 interface PendingModules {
   /** The upgrade changed these modules. */
@@ -21,7 +21,7 @@ interface PendingModules {
 }
 
 async function readPendingModules(step: MachineStep, context: RunContext): Promise<PendingModules> {
-  const before = getBaselineList(step, 'settings', context);
+  const before = getMachineBaselineList(step, 'settings', context);
   const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
   const applicable = all.filter((module) => !omvNetworkModules.includes(module));
   // If the list from before the upgrade is missing, any module may hold an administrator's changes.
@@ -52,7 +52,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
     probe: async (step, _memo, context) => {
       const [hostShell, unit] = [getHostShell(context, step.node), settingsUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
-      if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
+      if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       const { ours, theirs, network } = await readPendingModules(step, context);
       if (job.kind === 'failed')

@@ -2,10 +2,10 @@
  * These steps shut down guests whose disks are on the machine, if their policy allows it, and start them again once the machine is
  * verified.
  */
-import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { guestUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -13,7 +13,7 @@ import type { DependentGuest, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
-import { waitForRecoveryGate, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { waitForRestartedGuestsOrPause, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
@@ -61,7 +61,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
         if (!listStoppedGuests(step, context).some((other) => other.vmid === vmid))
           await context.record({ type: 'loan.taken', loan: change });
-        await requestGuestShutdown(getHostShell(context, node), guestUnitName(vmid, run, 0), { kind, vmid });
+        await requestGuestShutdown(getHostShell(context, node), guestOperationUnitName(vmid, run, 0), { kind, vmid });
       }
     },
     probe: async (step, _memo, context) => {
@@ -69,10 +69,10 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       let hasEnded = false;
       let isLate = false;
       for (const { vmid, title, node, isDown } of guests) {
-        const [hostShell, unit] = [getHostShell(context, node), guestUnitName(vmid, context.state().run, 0)];
+        const [hostShell, unit] = [getHostShell(context, node), guestOperationUnitName(vmid, context.state().run, 0)];
         const job = await readSystemdJobState(hostShell, unit);
         if (job.kind === 'working') return { yes: false, seen: `${title} is shutting down` };
-        const neverAsked = job.kind === 'failed' && failedBeforeReachingGuest(job.log);
+        const neverAsked = job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log);
         // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
         if (job.kind === 'failed' && !isDown && !neverAsked && getStepElapsedMs(step, context) < maxShutdownWaitMs) {
           isLate = true;
@@ -116,7 +116,7 @@ export const startDependentGuestsHandler = defineMachineStep(
   {
     run: async (step, _memo, context) => {
       await revertTemporaryChanges(listStoppedGuests(step, context), context);
-      await waitForRecoveryGate(step.node, context);
+      await waitForRestartedGuestsOrPause(step.node, context);
     },
     probe: (step, _memo, context) => {
       const down = listStoppedGuests(step, context).map(({ title }) => title);

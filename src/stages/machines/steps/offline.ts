@@ -1,5 +1,5 @@
 /** Takes a server offline for its clients while it is patched. The server is brought back online afterwards, even if patching fails. */
-import { runOrThrow } from '../../../clients/core/command.ts';
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
@@ -7,10 +7,10 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
+import { queryOrThrowStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
-import { getServerDriver } from '../server-drivers.ts';
-import { pauseOnBusyServer, formatServerActivities, listServerActivities } from './wait-until-idle.ts';
+import { getStorageServerDriver } from '../server-drivers.ts';
+import { busyServerTimeoutHandler, formatServerActivities, listServerActivities } from './wait-until-idle.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -19,7 +19,10 @@ function findOfflineChange({ node }: MachineStep, context: RunContext): OfflineC
 }
 
 async function readServices(step: MachineStep, context: RunContext) {
-  return getServerDriver(step, context).readServices(getHostShell(context, step.node), findOfflineChange(step, context)?.doors ?? []);
+  return getStorageServerDriver(step, context).readServices(
+    getHostShell(context, step.node),
+    findOfflineChange(step, context)?.doors ?? [],
+  );
 }
 
 const stepTraits = { attempts: 'other', usuallyS: 5, work: 'settings of the cluster' } as const;
@@ -28,9 +31,9 @@ export const bringServerOnlineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'the server to come back online', restoresNode: true },
   {
     run: async (step, _memo, context) => {
-      const server = getServerDriver(step, context);
+      const server = getStorageServerDriver(step, context);
       for (const service of (await readServices(step, context)).offline)
-        await runOrThrow(getHostShell(context, step.node), server.bringOnline(service));
+        await runCommandOrThrow(getHostShell(context, step.node), server.bringOnline(service));
     },
     probe: async (step, _memo, context) => {
       const { offline } = await readServices(step, context);
@@ -53,7 +56,7 @@ export const takeServerOfflineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the last clients to finish' },
   {
     run: async (step, _memo, context) => {
-      const server = getServerDriver(step, context);
+      const server = getStorageServerDriver(step, context);
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
       // The run may have been paused since the server was last seen idle.
@@ -71,7 +74,8 @@ export const takeServerOfflineHandler = defineMachineStep(
           back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });
-      for (const service of online) await runOrThrow(getHostShell(context, step.node), server.takeOffline(service, context.state().run));
+      for (const service of online)
+        await runCommandOrThrow(getHostShell(context, step.node), server.takeOffline(service, context.state().run));
     },
     probe: async (step, _memo, context) => {
       const { online } = await readServices(step, context);
@@ -80,7 +84,7 @@ export const takeServerOfflineHandler = defineMachineStep(
       return seen === undefined ? { yes: true } : { yes: false, seen };
     },
     pollMs,
-    onTimeout: pauseOnBusyServer,
+    onTimeout: busyServerTimeoutHandler,
   },
 );
 
@@ -98,7 +102,7 @@ export function withServerOffline(inner: MachineStepHandler): MachineStepHandler
     ...inner,
     run: async (step, memo, context) => {
       const wasOffline = context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
-      if (wasOffline) await queryBeforeChanges(takeOfflineAgain(step, context));
+      if (wasOffline) await queryOrThrowStepNotStarted(takeOfflineAgain(step, context));
       await inner.run(step, memo, context);
     },
   };

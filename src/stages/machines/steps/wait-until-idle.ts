@@ -6,13 +6,13 @@ import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
-import { getServerDriver, type ServerUsage } from '../server-drivers.ts';
+import { getStorageServerDriver, type StorageServerUsage } from '../server-drivers.ts';
 
 const idleIntervalMs = 60_000;
 const idleOnceMessage = 'the server is idle; checking again in a minute';
 
 /** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
-const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsage & { readonly atMs: number }>());
+const firstIdleObservations = createPerRunState(() => new Map<string, StorageServerUsage & { readonly atMs: number }>());
 
 /**
  * Estimates the longest time that patching the machine may take. Each step counts with twice its usual time, which 19 of 20 steps stay
@@ -32,10 +32,10 @@ export async function listServerActivities(step: MachineStep, context: RunContex
   return (await readUsage(step, context)).activities.map(({ text }) => text);
 }
 
-type UsageWithSchedule = ServerUsage & Pick<GuestBackupActivity, 'next'>;
+type UsageWithSchedule = StorageServerUsage & Pick<GuestBackupActivity, 'next'>;
 
 async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
-  const usage = await getServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
+  const usage = await getStorageServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
   const { running, next } = await readGuestBackupActivity(step, context);
   // The cluster's backup tasks are only a fallback, because a backup server reports the same tasks in more detail.
   return { ...usage, activities: usage.activities.length > 0 ? usage.activities : running.map((text) => ({ text })), next };
@@ -53,13 +53,13 @@ export function formatServerActivities(activities: readonly string[]): string {
   return `${activities.slice(0, 3).join('; ')}${activities.length > 3 ? `; ${activities.length - 3} more` : ''}`;
 }
 
-export const pauseOnBusyServer = pauseOnTimeout(
+export const busyServerTimeoutHandler = pauseOnTimeout(
   'check.blocked',
   (node) => `${node} never became idle, so it was not patched`,
   'check whether that job or client is stuck; then: proxroll run',
 );
 
-export const waitUntilIdleHandler = defineMachineStep(
+export const waitForIdleServerHandler = defineMachineStep(
   { deadlineKeys: ['drain'], attempts: 'other', awaited: 'backups and clients to finish', usuallyS: 65, work: 'settings of the cluster' },
   {
     run: () => Promise.resolve(),
@@ -82,12 +82,12 @@ export const waitUntilIdleHandler = defineMachineStep(
       const idleMs = clock.elapsed() - first.atMs;
       if (idleMs < idleIntervalMs) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs - idleMs };
       const turnMs = estimateTurnMs(step, context);
-      const next = [...(await getServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
+      const next = [...(await getStorageServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
         .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
         .find(({ inMs }) => inMs > 0 && inMs < turnMs);
       return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} starts in ${formatDuration(next.inMs)}` };
     },
     pollMs: 5000,
-    onTimeout: pauseOnBusyServer,
+    onTimeout: busyServerTimeoutHandler,
   },
 );

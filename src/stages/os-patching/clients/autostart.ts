@@ -1,9 +1,16 @@
 /** Finds out which services, ports, mounts and containers a machine brings up by itself at boot. */
-import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  matchOutputOrThrow,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+} from '../../../clients/core/query.ts';
 import { filterEnabledServices, type ListeningPort } from '../../../clients/linux/os-facts.ts';
 
-export interface ProcessOwner {
+export interface ProcessServiceInfo {
   readonly pid: number;
   readonly parent: number;
   /** The systemd service of the process. Absent for login sessions, containers and the system's own processes. */
@@ -11,15 +18,15 @@ export interface ProcessOwner {
 }
 
 /** Finds the systemd service of each process from its cgroup. Source: `man ps`, `man systemd.slice`. */
-export const processOwnersQuery: Query<readonly ProcessOwner[]> = textQuery(
+export const processServicesQuery: Query<readonly ProcessServiceInfo[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-w', '-w', '-o', 'pid=,ppid=,cgroup='),
   (text, source) => {
     const owners = nonEmptyLines(text).map((line) => {
-      const [pid, parent, group] = matchOrThrow(line, /^\s*(\d+)\s+(\d+)\s+(\S.*)$/, 'a process', source);
+      const [pid, parent, group] = matchOutputOrThrow(line, /^\s*(\d+)\s+(\d+)\s+(\S.*)$/, 'a process', source);
       const service = /\/system\.slice\/(?:[^/,]+\.slice\/)*([^/,]+\.service)/.exec(group)?.[1];
       return { pid: Number(pid), parent: Number(parent), ...(service === undefined ? {} : { service }) };
     });
-    if (owners.length === 0) throw unparsableOutput(source, 'a process', text);
+    if (owners.length === 0) throw createUnparsableOutputError(source, 'a process', text);
     return owners;
   },
 );
@@ -30,13 +37,13 @@ const networkFileSystemPattern = /^(nfs4?|cifs|smb3|ceph|glusterfs|fuse\.sshfs)$
  * Lists the mount points that `/etc/fstab` mounts at boot. Network shares marked `nofail` are left out, because they may be missing after a
  * boot. Source: `man fstab`, `man systemd.mount`.
  */
-export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
+export const fstabBootMountsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/fstab'),
   (text, source) =>
     nonEmptyLines(text).flatMap((line) => {
       const [, location = '', kind, options = ''] = line.trim().split(/\s+/);
       if (line.trim().startsWith('#')) return [];
-      if (kind === undefined || !/^(\/|(none|swap|-)$)/.test(location)) throw unparsableOutput(source, 'a line of fstab', line);
+      if (kind === undefined || !/^(\/|(none|swap|-)$)/.test(location)) throw createUnparsableOutputError(source, 'a line of fstab', line);
       if (!location.startsWith('/')) return [];
       const has = (option: string) => options.split(',').includes(option);
       return has('noauto') || has('x-systemd.automount') || (has('nofail') && networkFileSystemPattern.test(kind)) ? [] : [location];
@@ -50,11 +57,11 @@ export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
 export function autostartContainersQuery(program: 'docker' | 'podman', names: readonly string[]): Query<readonly string[]> {
   const format = '{{.Name}} {{.HostConfig.RestartPolicy.Name}}';
   return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.dpkg, program, 'inspect', '--format', format, ...names.map(assertNotOption)),
+    readOnlyCommand(commandTimeoutsMs.dpkg, program, 'inspect', '--format', format, ...names.map(assertNotCliOption)),
     ({ exitCode, stdout }, source, fail) => {
       if (exitCode > 1) throw fail();
       return nonEmptyLines(stdout).flatMap((line) => {
-        const [name, policy] = matchOrThrow(line, /^\/?(\S+)(?: (\S*))?$/, 'a container', source);
+        const [name, policy] = matchOutputOrThrow(line, /^\/?(\S+)(?: (\S*))?$/, 'a container', source);
         return /^(always|unless-stopped)$/.test(policy) ? [name] : [];
       });
     },
@@ -67,7 +74,7 @@ export const swarmNodeCountQuery: Query<number> = rawQuery(
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode === 127) return 0;
     if (exitCode !== 0) throw fail();
-    if (!/^\d+$/.test(stdout.trim())) throw unparsableOutput(source, 'a number', stdout);
+    if (!/^\d+$/.test(stdout.trim())) throw createUnparsableOutputError(source, 'a number', stdout);
     return Number(stdout);
   },
 );
@@ -91,7 +98,7 @@ export interface AutostartFacts {
   /** These services are enabled to start at boot. */
   readonly enabled: readonly string[];
   readonly listeners: readonly ListeningPort[];
-  readonly owners: readonly ProcessOwner[];
+  readonly owners: readonly ProcessServiceInfo[];
   readonly mounts: readonly string[];
   /** These mount points come from `/etc/fstab`. */
   readonly mountedAtBoot: readonly string[];
@@ -122,7 +129,7 @@ export function buildAutostartKey(what: string, name: string): string {
 /** These services launch sessions, jobs or containers for others, so only the ports of their main process are expected after a boot. */
 const launcherServicePattern = /^(sshd?(@.*)?|cron(d|ie)?|atd|docker|containerd|podman.*|gitlab-runner|jenkins|.*runner.*)\.service$/;
 
-function isAutostartedPort(owner: ProcessOwner | undefined, enabled: readonly string[]): boolean {
+function isAutostartedPort(owner: ProcessServiceInfo | undefined, enabled: readonly string[]): boolean {
   // Process 1 is systemd, which listens on behalf of socket units.
   if (owner?.pid === 1) return true;
   if (owner?.service === undefined || filterEnabledServices([owner.service], enabled).length === 0) return false;

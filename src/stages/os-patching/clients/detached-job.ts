@@ -4,8 +4,8 @@
  */
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
-import { sanitizeLogTail, maxLogBytes } from '../../../clients/linux/systemd.ts';
+import { textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
+import { sanitizeLogTail, maxUnitLogBytes } from '../../../clients/linux/systemd.ts';
 
 /** The arguments are the job's folder and the command to run. The file `exit` appears once the command has finished. */
 export const startDetachedJobScript = [
@@ -45,7 +45,7 @@ export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
     (text, source) => {
       const [, status, code] = /^(absent|working|ended)(?: (\d+))?$/m.exec(text) ?? [];
       if (status === 'ended' && code !== undefined) return { kind: 'ended', exitCode: Number(code) };
-      if (status !== 'absent' && status !== 'working') throw unparsableOutput(source, 'the job', text);
+      if (status !== 'absent' && status !== 'working') throw createUnparsableOutputError(source, 'the job', text);
       return { kind: status };
     },
   );
@@ -54,7 +54,7 @@ export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
 /** Returns the end of the job's log, with secrets removed. */
 export function detachedJobLogQuery(name: string): Query<string> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.journal, 'tail', '-c', `${maxLogBytes}`, `${getJobFolder(name)}/log`),
+    readOnlyCommand(commandTimeoutsMs.journal, 'tail', '-c', `${maxUnitLogBytes}`, `${getJobFolder(name)}/log`),
     sanitizeLogTail,
   );
 }

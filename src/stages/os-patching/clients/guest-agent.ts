@@ -1,14 +1,21 @@
 /** Queries the QEMU guest agent's package inside a VM, and manages the VM's `agent` option on its node. */
 import {
   mutatingCommand,
-  runOrThrow,
-  assertNotOption,
+  runCommandOrThrow,
+  assertNotCliOption,
   readOnlyCommand,
   commandTimeoutsMs,
   type HostShell,
 } from '../../../clients/core/command.ts';
-import { getDefaultProperty } from '../../../clients/proxmox/guests/property-string.ts';
-import { rawQuery, nonEmptyLines, isFileNotFound, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { getPropertyStringDefaultValue } from '../../../clients/proxmox/guests/property-string.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  isFileNotFound,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+} from '../../../clients/core/query.ts';
 
 export const guestAgentPackage = 'qemu-guest-agent';
 
@@ -17,14 +24,14 @@ export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
   (result, source, fail) => {
     if (isFileNotFound(result)) return false;
     if (result.exitCode !== 0) throw fail();
-    if (result.stdout.trim() !== '/usr/sbin/qemu-ga') throw unparsableOutput(source, 'a path', result.stdout);
+    if (result.stdout.trim() !== '/usr/sbin/qemu-ga') throw createUnparsableOutputError(source, 'a path', result.stdout);
     return true;
   },
 );
 
 /** @param value The `agent` option of the VM's configuration. A VM without that option has no agent. */
 export function isGuestAgentEnabled(value = ''): boolean {
-  return /^(1|yes|on|true)$/i.test(getDefaultProperty(value, 'enabled') ?? '');
+  return /^(1|yes|on|true)$/i.test(getPropertyStringDefaultValue(value, 'enabled') ?? '');
 }
 
 /** Keeps the other properties of the option: `0,type=isa` becomes `1,type=isa`. */
@@ -36,7 +43,7 @@ export function withGuestAgentEnabled(value = ''): string {
 export function guestAgentSettingQuery(vmid: number): Query<string | undefined> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'qm', 'config', `${vmid}`), (text, source) => {
     const lines = nonEmptyLines(text);
-    if (!lines.some((line) => /^[a-z]\w*: /.test(line))) throw unparsableOutput(source, 'a setting', text);
+    if (!lines.some((line) => /^[a-z]\w*: /.test(line))) throw createUnparsableOutputError(source, 'a setting', text);
     return lines.flatMap((line) => /^agent: (.*)$/.exec(line)?.[1] ?? [])[0];
   });
 }
@@ -45,5 +52,8 @@ export function guestAgentSettingQuery(vmid: number): Query<string | undefined> 
  * Sets the VM's `agent` option, which takes effect only after a shutdown and a start. Source: the recorded output `qm-set-agent-running`.
  */
 export async function setGuestAgentOption(hostShell: HostShell, vmid: number, value: string): Promise<void> {
-  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotOption(value)));
+  await runCommandOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotCliOption(value)),
+  );
 }

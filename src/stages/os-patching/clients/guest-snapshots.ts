@@ -1,11 +1,11 @@
 /** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
-import type { Argv, GuestAccess } from '../../../ports/shell.ts';
-import { readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import type { Argv, GuestAccessViaNode } from '../../../ports/shell.ts';
+import { readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 
-type GuestRef = Pick<GuestAccess, 'kind' | 'vmid'>;
+type GuestRef = Pick<GuestAccessViaNode, 'kind' | 'vmid'>;
 
 /**
  * Lists a guest's snapshots in the order that `qm` or `pct` prints them, without the pseudo-snapshot `current`. Source: the recordings
@@ -14,10 +14,10 @@ type GuestRef = Pick<GuestAccess, 'kind' | 'vmid'>;
 export function guestSnapshotsQuery({ kind, vmid }: GuestRef): Query<readonly string[]> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'listsnapshot', `${vmid}`), (text, source) => {
     const names = nonEmptyLines(text).map((line) => {
-      const [name] = matchOrThrow(line, /^\s*`-> (\S+)\s/, 'a snapshot', source);
+      const [name] = matchOutputOrThrow(line, /^\s*`-> (\S+)\s/, 'a snapshot', source);
       return name;
     });
-    if (!names.includes('current')) throw unparsableOutput(source, 'the guest as it is now', text);
+    if (!names.includes('current')) throw createUnparsableOutputError(source, 'the guest as it is now', text);
     return names.filter((name) => name !== 'current');
   });
 }
@@ -33,7 +33,7 @@ export function isProxrollSnapshot(name: string): boolean {
 
 /** The snapshot does not include RAM, so after a rollback the guest boots as if it had lost power. */
 export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
-  return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotOption(name)];
+  return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotCliOption(name)];
 }
 
 /**
@@ -41,11 +41,11 @@ export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
  * `qm-status-after-rollback`.
  */
 export function rollBackSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
-  return [getGuestCliTool(kind), 'rollback', `${vmid}`, assertNotOption(name)];
+  return [getGuestCliTool(kind), 'rollback', `${vmid}`, assertNotCliOption(name)];
 }
 
 export function deleteSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
-  return [getGuestCliTool(kind), 'delsnapshot', `${vmid}`, assertNotOption(name)];
+  return [getGuestCliTool(kind), 'delsnapshot', `${vmid}`, assertNotCliOption(name)];
 }
 
 /** The arguments of each script are the tool (`qm` or `pct`), the VMID and the snapshot name. */
@@ -60,5 +60,5 @@ export const snapshotRepairScripts = {
  * PVE::AbstractConfig.
  */
 export function repairSnapshotArgv({ kind, vmid }: GuestRef, name: string, what: keyof typeof snapshotRepairScripts): Argv {
-  return ['sh', '-c', snapshotRepairScripts[what], 'after-cut', getGuestCliTool(kind), `${vmid}`, assertNotOption(name)];
+  return ['sh', '-c', snapshotRepairScripts[what], 'after-cut', getGuestCliTool(kind), `${vmid}`, assertNotCliOption(name)];
 }

@@ -2,7 +2,14 @@
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { packageInstallPaths, type ListeningPort } from '../../../clients/linux/os-facts.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  matchOutputOrThrow,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+} from '../../../clients/core/query.ts';
 
 /** OpenRC keeps a symlink for each running service. Source: `man rc-status`, and RC_SVCDIR in OpenRC. */
 export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
@@ -10,7 +17,7 @@ export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const names = nonEmptyLines(text);
     const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (invalid !== undefined) throw unparsableOutput(source, 'a service', invalid);
+    if (invalid !== undefined) throw createUnparsableOutputError(source, 'a service', invalid);
     return [...names].sort();
   },
 );
@@ -21,7 +28,7 @@ export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const names = nonEmptyLines(text).filter((line) => !line.endsWith(':'));
     const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (invalid !== undefined || names.length === 0) throw unparsableOutput(source, 'a service', invalid);
+    if (invalid !== undefined || names.length === 0) throw createUnparsableOutputError(source, 'a service', invalid);
     return names;
   },
 );
@@ -32,9 +39,9 @@ export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
   (text, source) => {
     const [first = '', headings = '', ...rows] = nonEmptyLines(text);
     if (!first.startsWith('Active Internet connections') || !headings.startsWith('Proto '))
-      throw unparsableOutput(source, 'the heading', text);
+      throw createUnparsableOutputError(source, 'the heading', text);
     const sockets = rows.map((row) => {
-      const [socket] = matchOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
+      const [socket] = matchOutputOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
       return socket;
     });
     return [...new Set(sockets)].sort().map((socket) => ({ place: socket }));
@@ -51,7 +58,7 @@ export const posixDiskSpaceQuery: Query<readonly FileSystemFacts[]> = rawQuery(
         [mountPoint, { mountPoint, totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 }] as const,
     );
     const byMountPoint = new Map(rows);
-    if (!byMountPoint.has('/')) throw unparsableOutput(source, 'a row for /', stdout);
+    if (!byMountPoint.has('/')) throw createUnparsableOutputError(source, 'a row for /', stdout);
     return [...byMountPoint.values()];
   },
 );

@@ -2,8 +2,15 @@
  * Builds commands for package managers other than apt and parses their output. dnf 4 and 5 accept the same arguments. The formats come from
  * the recordings `dnf-*` (4.14), `dnf5-*` (5.4), `apk2-*` (2.14), `apk3-*` (3.0), `pacman-*` and `zypper-*`.
  */
-import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../../../clients/core/query.ts';
+import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  textQuery,
+  createUnparsableOutputError,
+  type Query,
+  type CommandOutputOrigin,
+} from '../../../clients/core/query.ts';
 import { isValidPackageChange, isValidPackageName } from '../../../model/text/untrusted-text.ts';
 import type { PackageChange, PackageSet } from '../../../model/packages/package-set.ts';
 import type { Argv } from '../../../ports/shell.ts';
@@ -20,7 +27,7 @@ function buildDnfUpgradesQuery(...which: readonly string[]): Query<readonly Upgr
       nonEmptyLines(text).map((line) => {
         const [, name, to, origin] = /^(\S+) (\d+:[^\s-]+-[^\s-]+) (\S+)$/.exec(line) ?? [];
         if (name === undefined || to === undefined || origin === undefined || !isValidPackageChange({ name, to }))
-          throw unparsableOutput(source, 'a package', line);
+          throw createUnparsableOutputError(source, 'a package', line);
         return { name, to, origin };
       }),
   );
@@ -47,10 +54,10 @@ export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
     const packages = nonEmptyLines(text).map((line) => {
       const [, name, version, seconds] = /^(\S+) (\d+:[^\s-]+-[^\s-]+) (\d+)$/.exec(line) ?? [];
       if (name === undefined || version === undefined || !isValidPackageChange({ name, to: version }))
-        throw unparsableOutput(source, 'a package', line);
+        throw createUnparsableOutputError(source, 'a package', line);
       return { name, version, installedAtS: Number(seconds) };
     });
-    if (packages.length === 0) throw unparsableOutput(source, 'the package list', text);
+    if (packages.length === 0) throw createUnparsableOutputError(source, 'the package list', text);
     return packages;
   },
 );
@@ -75,7 +82,7 @@ export function dnfRefreshArgv(): Argv {
 
 /** Builds the command that installs exactly these versions and their dependencies. */
 export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 'to'>[]): Argv {
-  return ['dnf', '-y', 'upgrade', ...changes.map(({ name, to }) => assertNotOption(`${name}-${to}`))];
+  return ['dnf', '-y', 'upgrade', ...changes.map(({ name, to }) => assertNotCliOption(`${name}-${to}`))];
 }
 
 /**
@@ -88,7 +95,7 @@ export const apkSimulationQuery: Query<PackageSet> = rawQuery(
     const lines = nonEmptyLines(result.stdout);
     const isComplete = /^(OK: |\d+ errors?; )/.test(lines.at(-1) ?? '');
     if (result.exitCode > 1 || (result.exitCode === 1 && !isComplete)) throw fail();
-    if (!isComplete) throw unparsableOutput(source, 'its last line', result.stdout);
+    if (!isComplete) throw createUnparsableOutputError(source, 'its last line', result.stdout);
     const changes: PackageChange[] = [];
     const removals: string[] = [];
     for (const line of lines.slice(0, -1)) {
@@ -96,7 +103,8 @@ export const apkSimulationQuery: Query<PackageSet> = rawQuery(
       const change = { name, ...(from === undefined ? {} : { from }), to, origin: 'apk' };
       if (verb === 'Purging' && isValidPackageName(name)) removals.push(name);
       else if (/^(Upgrading|Installing|Downgrading)$/.test(verb) && isValidPackageChange(change)) changes.push(change);
-      else if (!/^(Reinstalling|Replacing)$/.test(verb) && !line.startsWith('WARNING: ')) throw unparsableOutput(source, 'a package', line);
+      else if (!/^(Reinstalling|Replacing)$/.test(verb) && !line.startsWith('WARNING: '))
+        throw createUnparsableOutputError(source, 'a package', line);
     }
     return { changes, removals, keptBack: [] };
   },
@@ -119,7 +127,7 @@ export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   (result, source, fail) => {
     if (result.exitCode === 1 && `${result.stdout}${result.stderr}` === '') return 0;
     if (result.exitCode !== 0) throw fail();
-    if (result.stdout === '') throw unparsableOutput(source, 'a package', result.stdout);
+    if (result.stdout === '') throw createUnparsableOutputError(source, 'a package', result.stdout);
     return countUpdateLines(result.stdout, source, /^\S+ \S+ -> \S+( \[ignored\])?$/, (line) => !line.endsWith(']'));
   },
 );
@@ -133,9 +141,9 @@ export const zypperUpdateCountQuery: Query<number> = rawQuery(
   },
 );
 
-function countUpdateLines(text: string, source: OutputOrigin, linePattern: RegExp, isPending: (line: string) => boolean): number {
+function countUpdateLines(text: string, source: CommandOutputOrigin, linePattern: RegExp, isPending: (line: string) => boolean): number {
   const lines = nonEmptyLines(text);
   const unexpected = lines.find((line) => !linePattern.test(line));
-  if (unexpected !== undefined) throw unparsableOutput(source, 'a package', unexpected);
+  if (unexpected !== undefined) throw createUnparsableOutputError(source, 'a package', unexpected);
   return lines.filter(isPending).length;
 }

@@ -1,6 +1,6 @@
 /** Collects the facts for the rollback gate from the journal, and turns the gate's refusals into messages. */
 import { getMachineSettings } from '../../../config/machine-settings.ts';
-import { decideRollback, rollbackWindowMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
+import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -9,7 +9,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
 import { getGuestNodeShell } from '../steps/define-step.ts';
-import { formatDeleteSnapshotCommand, isGuestUnderHa, getTurnSnapshotName } from './snapshot-steps.ts';
+import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 
 /**
  * Returns the age of the guest's snapshot. It counts from the first attempt of the snapshot step, because that attempt may have been
@@ -20,7 +20,7 @@ export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number
   return taken?.status === 'done' ? context.runtime.ports.clock.now() - (taken.firstAtMs ?? taken.startedAtMs) : undefined;
 }
 
-export function consultRollbackGate(
+export function decideGuestRollback(
   step: MachineStep,
   context: RunContext,
   cause: { readonly isCausedByUpgrade: boolean },
@@ -29,7 +29,7 @@ export function consultRollbackGate(
     ...cause,
     setting: getMachineSettings(context.runtime.config, step).snapshot,
     isHaManaged: isGuestUnderHa(step, context),
-    isSnapshotOfThisRun: getTurnSnapshotName(step, context) === getRunSnapshotName(context.state().run),
+    isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
     snapshotAgeMs: getSnapshotAgeMs(step, context),
   });
 }
@@ -40,7 +40,7 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
   'foreign-snapshot': 'its snapshot is from an earlier run',
   'other-cause': 'the upgrade did not cause the failure',
   'age-unknown': 'the age of its snapshot is unknown',
-  'too-old': `a rollback would discard more than ${formatDuration(rollbackWindowMs)} of data`,
+  'too-old': `a rollback would discard more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of data`,
 };
 
 /**
@@ -50,7 +50,7 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
  * @throws PauseError
  */
 export function assertRollbackAllowed(step: MachineStep, context: RunContext): void {
-  const decision = consultRollbackGate(step, context, { isCausedByUpgrade: true });
+  const decision = decideGuestRollback(step, context, { isCausedByUpgrade: true });
   if (decision.allowed) return;
   throw new PauseError('check.blocked', {
     what: `${step.node} was not rolled back automatically`,
@@ -60,8 +60,8 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
 }
 
 /** Describes the snapshot that a failed guest keeps: its age, and the commands to roll back to it and to delete it. */
-export function describeKeptSnapshot(step: MachineStep, context: RunContext): readonly string[] {
-  const name = getTurnSnapshotName(step, context);
+export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly string[] {
+  const name = getRollbackSnapshotName(step, context);
   if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
@@ -81,5 +81,5 @@ function describeAge(step: MachineStep, name: string, context: RunContext): stri
   if (name !== getRunSnapshotName(context.state().run)) return 'from an earlier run';
   const ageMs = getSnapshotAgeMs(step, context) ?? -1;
   if (ageMs < 0) return 'age unknown: the clock was set back';
-  return `${formatDuration(ageMs)} old${ageMs > rollbackWindowMs ? ', too old for an automatic rollback' : ''}`;
+  return `${formatDuration(ageMs)} old${ageMs > maxAutoRollbackSnapshotAgeMs ? ', too old for an automatic rollback' : ''}`;
 }

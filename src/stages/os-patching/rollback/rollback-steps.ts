@@ -1,5 +1,5 @@
 /** Rolls a broken guest back to its snapshot. That discards everything written since the snapshot, so it has to happen promptly. */
-import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
@@ -11,7 +11,7 @@ import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine
 import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
-import type { UndoPlan } from '../../../engine/runtime.ts';
+import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
 import {
   repairInterruptedSnapshot,
@@ -21,11 +21,11 @@ import {
   requestGuestShutdown,
   requestGuestStart,
   readGuestUptimeS,
-  type GuestJobOnNode,
+  type GuestJobContext,
 } from '../steps/guest-jobs.ts';
-import { buildGuestStoppedChange } from '../steps/restart.ts';
-import { consultRollbackGate, assertRollbackAllowed } from './rollback-facts.ts';
-import { getTurnSnapshotName } from './snapshot-steps.ts';
+import { buildStoppedGuestRecord } from '../steps/restart.ts';
+import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
+import { getRollbackSnapshotName } from './snapshot-steps.ts';
 
 /** An upgrade that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
@@ -42,9 +42,9 @@ export function planGuestRollback(
   { code, reason }: Pick<PauseError, 'code' | 'reason'>,
   context: RunContext,
   handlers: Readonly<Record<'shut-down' | 'roll-back' | 'start' | 'prove' | 'drop-snapshot', MachineStepHandler>>,
-): UndoPlan | undefined {
+): MachineUndoPlan | undefined {
   const { node, guest } = step;
-  if (guest === undefined || getTurnSnapshotName(step, context) === undefined) return undefined;
+  if (guest === undefined || getRollbackSnapshotName(step, context) === undefined) return undefined;
   const buildStep = (stepWord: keyof typeof handlers, why: string) => ({
     ...createMachineStep(getStepStageName(step), node, stepWord, handlers[stepWord], why),
     guest,
@@ -55,7 +55,7 @@ export function planGuestRollback(
   const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
   const hasUpgradeStarted = upgradeWords.some((word) => getStatus(word) !== 'waiting');
   const failure = { code, hasUpgradeStarted, isVerified: getStatus('prove') === 'done' };
-  if (!consultRollbackGate(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
+  if (!decideGuestRollback(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
       buildStep('shut-down', 'shutting down for the rollback'),
@@ -90,13 +90,14 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
       // The shutdown is written to the journal first, so that a run that is interrupted here still knows that it stopped the guest.
-      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      await context.record({ type: 'loan.taken', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
       if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
     },
     satisfied: async (_step, { hostShell, guest, job }) => {
       if (await isGuestStopped(hostShell, guest)) return { yes: true };
       // The request never reached the guest, for example because a backup holds its lock, so it is retried.
-      if (job.kind === 'failed' && failedBeforeReachingGuest(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+      if (job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log))
+        return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
       // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
       if (job.kind === 'failed') return { yes: true, detail: `the shutdown failed: ${job.cause}` };
       return { yes: false, seen: 'the guest is still running', again: true };
@@ -106,7 +107,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
 );
 
 /** Returns whether the guest has started since this step began. That happens if its node loses power and starts the guest at boot. */
-async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
+async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobContext, context: RunContext): Promise<boolean> {
   const upS = await readGuestUptimeS(hostShell, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
 }
@@ -117,17 +118,17 @@ export const rollBackGuestHandler = defineGuestJobStep(
     run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
       // The guest may still be running, in which case the rollback stops it.
-      const change = buildGuestStoppedChange(step, hostShell.host.name);
+      const change = buildStoppedGuestRecord(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         await context.record({ type: 'loan.taken', loan: change });
-      await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getTurnSnapshotName(step, context) ?? ''));
+      await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getRollbackSnapshotName(step, context) ?? ''));
     },
     satisfied: async (step, tool, context) => {
       assertGuestJobNotFailed(tool, 'rejoin.deadline', {
         what: `${step.node} could not be rolled back to its snapshot`,
         next: 'check its task log in Proxmox VE',
       });
-      const name = getTurnSnapshotName(step, context) ?? '';
+      const name = getRollbackSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
       // A second rollback would discard what the guest has written since it started. If the first rollback never happened, the verification
       // step will find the guest still broken.
@@ -158,7 +159,7 @@ export const startAfterRollbackHandler = defineGuestJobStep(
       const { hostShell, guest } = tool;
       assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} failed to start`, next: 'check its task log in Proxmox VE' });
       if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'the guest is stopped', again: true };
-      await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      await context.record({ type: 'loan.returned', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
       return { yes: true, detail: `on ${hostShell.host.name}` };
     },
     onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),

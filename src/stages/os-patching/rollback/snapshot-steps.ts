@@ -18,14 +18,14 @@ import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
-import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobOnNode } from '../steps/guest-jobs.ts';
+import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobContext } from '../steps/guest-jobs.ts';
 
 /** Lists the snapshots that any run has taken of the guest, oldest first. */
-async function listProxrollSnapshots({ hostShell, guest }: GuestJobOnNode): Promise<readonly string[]> {
+async function listProxrollSnapshots({ hostShell, guest }: GuestJobContext): Promise<readonly string[]> {
   return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
 
-export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobOnNode['guest'], name: string): string {
+export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobContext['guest'], name: string): string {
   return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${name}`;
 }
 
@@ -106,7 +106,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
  */
 async function warnOfEarlierSnapshots(
   step: MachineStep,
-  { hostShell, guest }: GuestJobOnNode,
+  { hostShell, guest }: GuestJobContext,
   names: readonly string[],
   context: RunContext,
 ): Promise<void> {
@@ -123,7 +123,7 @@ async function warnOfEarlierSnapshots(
  * Returns the name of the snapshot that protects this guest in the current run. If proxroll 0.3.0 or older started the run, it may be a
  * snapshot from an earlier run.
  */
-export function getTurnSnapshotName(step: MachineStep, context: RunContext): string | undefined {
+export function getRollbackSnapshotName(step: MachineStep, context: RunContext): string | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
   return taken?.status === 'done' ? taken.detail : undefined;
 }

@@ -1,6 +1,6 @@
 /** These steps refresh and upgrade a guest or another machine with apt, using the same code as for nodes. */
 import { distUpgradeArgv } from '../../../clients/apt/apt-get.ts';
-import { wasDpkgBusyDuringAudit, listAuditedPackages, dpkgAuditQuery, installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
+import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, dpkgAuditQuery, installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
 import { downloadUnitName } from '../../../clients/linux/unit-names.ts';
 import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
@@ -16,9 +16,9 @@ import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
-  waitingForPackageLock,
+  buildPackageLockWaitResult,
   startSystemdJob,
-  jobStillRunningResult,
+  buildJobStillRunningResult,
 } from '../../debian/systemd-job.ts';
 import { defineMachineStep } from './define-step.ts';
 
@@ -37,20 +37,20 @@ export const downloadMachinePackagesHandler = defineMachineStep(
     probe: async ({ node }, _memo, context) => {
       const [hostShell, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
-      if (job.kind === 'working') return jobStillRunningResult(unit, node);
+      if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
       if (job.kind === 'absent') {
         // Waiting for another process, such as unattended-upgrades, does not count as a failed attempt.
         const audit = await runQuery(hostShell, dpkgAuditQuery);
         if (wasDpkgBusyDuringAudit(audit))
           return {
-            ...waitingForPackageLock('dpkg', node, `another process that is installing ${listAuditedPackages(audit).join(', ')}`),
+            ...buildPackageLockWaitResult('dpkg', node, `another process that is installing ${listPackagesInDpkgAudit(audit).join(', ')}`),
             afterMs: 60_000,
           };
         return { yes: false, seen: `${unit} is not running on ${node}`, again: true };
       }
       await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
-      if (job.failure.kind === 'locked') return { ...waitingForPackageLock('apt', node, job.failure.by), afterMs: 60_000 };
+      if (job.failure.kind === 'locked') return { ...buildPackageLockWaitResult('apt', node, job.failure.by), afterMs: 60_000 };
       return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
     },
     onTimeout: pauseOnTimeout(

@@ -2,16 +2,16 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { applyMachineSettings, getMachineSettings, getMachineSshTarget } from '../../../config/machine-settings.ts';
-import type { StepMemo } from '../../../model/run/event.ts';
+import { overrideConfigWithMachineSettings, getMachineSettings, getMachineSshTarget } from '../../../config/machine-settings.ts';
+import type { StepRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { StepTraits } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { GuestAccess } from '../../../ports/shell.ts';
+import type { GuestAccessViaNode } from '../../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
+import { queryOrThrowStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
@@ -43,7 +43,7 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
 export function getGuestNodeShell(
   { node: title }: MachineStep,
   context: RunContext,
-): { readonly hostShell: HostShell; readonly guest: Omit<GuestAccess, 'node'> } {
+): { readonly hostShell: HostShell; readonly guest: Omit<GuestAccessViaNode, 'node'> } {
   const { through } = context.hosts.get(title);
   if (through === undefined) throw new Error(`${title} has not been located yet`);
   const { node: host, ...guest } = through;
@@ -51,15 +51,18 @@ export function getGuestNodeShell(
 }
 
 /** Returns one of the lists, such as `ports` or `addresses`, that were recorded before the machine was patched. */
-export function getBaselineList(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
+export function getMachineBaselineList(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
   const noted = getStepMemo(context.state(), getSiblingStepId(step, 'look'))?.[what];
   return Array.isArray(noted) ? noted : undefined;
 }
 
-export function defineMachineStep<R extends StepMemo>(traits: StepTraits, handler: StepHandler<MachineStep, R>): MachineStepHandler {
+export function defineMachineStep<R extends StepRecoveryData>(
+  traits: StepTraits,
+  handler: StepHandler<MachineStep, R>,
+): MachineStepHandler {
   const withSettings = (step: MachineStep, context: RunContext): RunContext => {
     const { runtime } = context;
-    const config = applyMachineSettings(runtime.config, getMachineSettings(runtime.config, step));
+    const config = overrideConfigWithMachineSettings(runtime.config, getMachineSettings(runtime.config, step));
     return config === runtime.config ? context : { ...context, runtime: { ...runtime, config } };
   };
   const withMachine = async <T>(step: MachineStep, context: RunContext, action: (machineContext: RunContext) => Promise<T>): Promise<T> => {
@@ -72,7 +75,7 @@ export function defineMachineStep<R extends StepMemo>(traits: StepTraits, handle
     remember: (step, context) =>
       withMachine(step, context, async (machineContext) => (await handler.remember?.(step, machineContext)) ?? {}),
     run: async (step, memo, context) => {
-      await queryBeforeChanges(locateMachine(step, context));
+      await queryOrThrowStepNotStarted(locateMachine(step, context));
       await handler.run(step, memo as R, withSettings(step, context));
     },
     probe: (step, memo, context) => withMachine(step, context, (machineContext) => handler.probe(step, memo as R, machineContext)),

@@ -1,24 +1,24 @@
 /** Finds out what would be disrupted if a guest or another machine were restarted or rolled back now. */
-import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { bootAndInitStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { findMachineConfig } from '../../../config/machine-settings.ts';
 import { providesQuorumVote, type MachineIdentity } from '../../../gates/dependencies.ts';
-import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { readQuorumDependency, readStorageDependencies } from '../../pve/discovery/dependencies.ts';
 import { excludeOtherMachinesAddresses } from '../dependents.ts';
-import { readDnsDependency, isDnsServer } from '../verification/service-probes.ts';
-import { locateMachine, getBaselineList } from './define-step.ts';
+import { readAlternativeDnsServers, isDnsServer } from '../verification/service-probes.ts';
+import { locateMachine, getMachineBaselineList } from './define-step.ts';
 
 /** Returns the machine's name and addresses. The addresses were recorded before patching, because a broken machine cannot report them. */
 function identifyMachine(step: MachineStep, context: RunContext): MachineIdentity {
   const { config } = context.runtime;
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const machine = findMachineConfig(config, step);
-  const claimed = [...(getBaselineList(step, 'addresses', context) ?? []), ...(machine?.host === undefined ? [] : [machine.host])];
+  const claimed = [...(getMachineBaselineList(step, 'addresses', context) ?? []), ...(machine?.host === undefined ? [] : [machine.host])];
   return {
     name: guest?.name ?? step.node,
     addresses: excludeOtherMachinesAddresses(claimed, step, config),
@@ -30,7 +30,7 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
  * Returns the storages and the quorum vote that a rollback would interrupt. DNS is left out, because a machine that needs a rollback is not
  * working anyway.
  */
-export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<Dependency>[]> {
+export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
   const machine = identifyMachine(step, context);
   const votes = step.isVoting === true || providesQuorumVote(machine, context.getClusterState());
   return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
@@ -41,14 +41,14 @@ export async function readRestartDependencies(
   step: MachineStep,
   start: string,
   context: RunContext,
-): Promise<readonly QueryResult<Dependency>[]> {
-  const isNameServer = isDnsServer({ ports: getBaselineList(step, 'ports', context) ?? [] });
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const isNameServer = isDnsServer({ ports: getMachineBaselineList(step, 'ports', context) ?? [] });
   const dependencies = [
     ...(await readRollbackDependencies(step, context)),
-    ...(isNameServer ? [await readDnsDependency(getBaselineList(step, 'addresses', context) ?? [], context)] : []),
+    ...(isNameServer ? [await readAlternativeDnsServers(getMachineBaselineList(step, 'addresses', context) ?? [], context)] : []),
   ];
-  if (assessDisruption(dependencies).kind === 'proceed') return dependencies;
+  if (assessMachineDowntime(dependencies).kind === 'proceed') return dependencies;
   // The restart disrupts nothing if the node or an earlier attempt has already restarted the machine.
   await locateMachine(step, context);
-  return (await runQuery(getHostShell(context, step.node), machineStartIdQuery)) === start ? dependencies : [];
+  return (await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery)) === start ? dependencies : [];
 }

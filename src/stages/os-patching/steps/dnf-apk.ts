@@ -4,7 +4,7 @@
  */
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQueries } from '../../../clients/core/query.ts';
-import { refreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { emptyPackageSet, isPackageSubset, diffPackageSets } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -15,22 +15,23 @@ import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/s
 import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
-import { buildMachineLogFileName, jobStillRunningResult } from '../../debian/systemd-job.ts';
-import type { NonAptSystem } from '../non-apt-systems.ts';
+import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
+import type { NonAptDistribution } from '../non-apt-systems.ts';
 import { defineMachineStep } from './define-step.ts';
 
 const databaseLockedPattern = /Unable to lock database|Waiting for process with pid/;
 
-export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSystem): MachineStepHandler {
+export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDistribution): MachineStepHandler {
   return defineMachineStep(
     { ...traitsByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
-      run: ({ node }, _memo, context) => jobs.start(getHostShell(context, node), refreshUnitName(context.state().run), refreshArgv),
+      run: ({ node }, _memo, context) =>
+        jobs.start(getHostShell(context, node), packageListRefreshUnitName(context.state().run), refreshArgv),
       probe: async ({ node }, _memo, context) => {
-        const [hostShell, unit] = [getHostShell(context, node), refreshUnitName(context.state().run)];
+        const [hostShell, unit] = [getHostShell(context, node), packageListRefreshUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
         if (job.kind === 'absent') return { yes: false, seen: `${tool} is not running on ${node}`, again: true };
-        if (job.kind === 'working') return jobStillRunningResult(unit, node);
+        if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
         if (databaseLockedPattern.test(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
@@ -49,7 +50,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
   );
 }
 
-export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHandler {
+export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineStepHandler {
   const { tool, jobs } = system;
   const readPending = async ({ node }: MachineStep, context: RunContext) => {
     return unwrapOrThrow((await system.readPackages(getHostShell(context, node))).pending);
@@ -80,7 +81,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         const { node, set = emptyPackageSet } = step;
         const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
-        if (job.kind === 'working') return jobStillRunningResult(unit, node);
+        if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         if (job.kind === 'failed')
           await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('upgrade', node), job.log);
         const pending = new Set((await readPending(step, context)).changes.map(({ name, to }) => `${name}=${to}`));

@@ -14,9 +14,9 @@ import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
-  retryAfterPackageLock,
+  buildPackageLockRetryResult,
   startSystemdJob,
-  jobStillRunningResult,
+  buildJobStillRunningResult,
 } from '../../debian/systemd-job.ts';
 import {
   guestAgentPackage,
@@ -44,11 +44,11 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
   probe: async (step, _memo, context) => {
     const [hostShell, unit] = [getHostShell(context, step.node), upgradeUnitName(context.state().run)];
     const job = await readSystemdJobState(hostShell, unit);
-    if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
+    if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
     if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
     if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
     if (job.kind !== 'failed') return { yes: false, seen: `${guestAgentPackage} is not installed`, again: true };
-    if (job.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, job.failure.by);
+    if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, job.failure.by);
     return continueWithoutAgent(step, job.cause, `in the VM: apt install ${guestAgentPackage}`, context);
   },
   onTimeout: pauseOnTimeout(

@@ -7,11 +7,11 @@ import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../cl
 import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { guestUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode, type PauseReason } from '../../../model/run/pause.ts';
 import type { StepTraits } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { GuestAccess } from '../../../ports/shell.ts';
+import type { GuestAccessViaNode } from '../../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
@@ -20,9 +20,9 @@ import { readRollbackDependencies } from './dependencies.ts';
 import { locateMachine, getGuestNodeShell, defineMachineStep } from './define-step.ts';
 import { repairSnapshotArgv, type snapshotRepairScripts } from '../clients/guest-snapshots.ts';
 
-type GuestRef = Omit<GuestAccess, 'node'>;
+type GuestRef = Omit<GuestAccessViaNode, 'node'>;
 
-export interface GuestJobOnNode {
+export interface GuestJobContext {
   readonly hostShell: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
@@ -31,9 +31,9 @@ export interface GuestJobOnNode {
 }
 
 interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remember' | 'onTimeout'> {
-  run(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<void>;
+  run(step: MachineStep, tool: GuestJobContext, context: RunContext): Promise<void>;
   /** Checks whether the step has reached its goal. It is called only while no job is running. */
-  satisfied(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<StepProbeResult>;
+  satisfied(step: MachineStep, tool: GuestJobContext, context: RunContext): Promise<StepProbeResult>;
 }
 
 /** Defines a step that the guest's node executes as a job. */
@@ -58,15 +58,15 @@ export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...othe
   });
 }
 
-async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobOnNode> {
+async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobContext> {
   const { hostShell, guest } = getGuestNodeShell(step, context);
-  const unit = guestUnitName(guest.vmid, context.state().run, 0);
+  const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
   const job = await readSystemdJobState(hostShell, unit);
   if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
   return { hostShell, guest, unit, job };
 }
 
-export function assertGuestJobNotFailed({ job }: GuestJobOnNode, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
+export function assertGuestJobNotFailed({ job }: GuestJobContext, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
   if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
 }
 
@@ -88,7 +88,7 @@ const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, reado
  */
 export async function repairInterruptedSnapshot(
   { node }: MachineStep,
-  { hostShell, unit, guest, job }: GuestJobOnNode,
+  { hostShell, unit, guest, job }: GuestJobContext,
   name: string,
   repair: keyof typeof snapshotRepairScripts,
   context: RunContext,

@@ -1,8 +1,8 @@
 /** Collects the step handlers for guests and other machines, keyed by the word that ends their step IDs. */
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { nonAptSystems, type NonAptSystem } from '../non-apt-systems.ts';
+import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
-import { createBaselineHandlers, type ExtraBaselineChecks } from '../verification/baseline.ts';
+import { createMachineBaselineHandlers, type ExtraMachineBaselineChecks } from '../verification/baseline.ts';
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
 import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachineListsHandler, upgradeMachineHandler } from './apt.ts';
 import { restartMachineHandler } from './restart.ts';
@@ -10,11 +10,11 @@ import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
 
 const nonAptHandlers = Object.fromEntries(
-  nonAptSystems.flatMap((system) => [
+  nonAptDistributions.flatMap((system) => [
     [`${system.tool}-refresh`, createNonAptRefreshHandler(system)],
     [`${system.tool}-upgrade`, createNonAptUpgradeHandler(system)],
   ]),
-) as Readonly<Record<`${NonAptSystem['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
+) as Readonly<Record<`${NonAptDistribution['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
 
 const sharedHandlers = {
   refresh: refreshMachineListsHandler,
@@ -32,8 +32,8 @@ const sharedHandlers = {
   ...nonAptHandlers,
 };
 
-export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createBaselineHandlers>;
+export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createMachineBaselineHandlers>;
 
-export function createOsPatchingHandlers(extraChecks?: ExtraBaselineChecks): OsPatchingHandlers {
-  return { ...sharedHandlers, ...createBaselineHandlers(extraChecks) };
+export function createOsPatchingHandlers(extraChecks?: ExtraMachineBaselineChecks): OsPatchingHandlers {
+  return { ...sharedHandlers, ...createMachineBaselineHandlers(extraChecks) };
 }

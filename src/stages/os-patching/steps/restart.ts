@@ -1,32 +1,32 @@
 /** Restarts a machine. A guest is restarted by its node, because a reboot from inside would keep the old QEMU process. */
-import { guestRestartArgv, failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { guestRestartArgv, didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { bootAndInitStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
 import { scheduleReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
-import { guestUnitName, rebootUnitName } from '../../../clients/linux/unit-names.ts';
-import { rollbackWindowMs } from '../../../gates/rollback.ts';
+import { guestOperationUnitName, rebootUnitName } from '../../../clients/linux/unit-names.ts';
+import { maxAutoRollbackSnapshotAgeMs } from '../../../gates/rollback.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { queryBeforeChanges, unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { queryOrThrowStepNotStarted, unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { readRestartDependencies } from './dependencies.ts';
 import { requestGuestStart, guestShutdownTimeoutS, readGuestUptimeS } from './guest-jobs.ts';
 import { readRestartReasons } from '../restart-due.ts';
-import { getBaselineList, defineMachineStep, getGuestNodeShell } from './define-step.ts';
-import { consultRollbackGate, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
+import { getMachineBaselineList, defineMachineStep, getGuestNodeShell } from './define-step.ts';
+import { decideGuestRollback, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
 import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
 
 function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
-  return guestUnitName(guest?.vmid ?? 0, context.state().run, 0);
+  return guestOperationUnitName(guest?.vmid ?? 0, context.state().run, 0);
 }
 
 /** Builds the journal entry for a guest that proxroll stops. If the guest does not come back, the run starts it before ending. */
-export function buildGuestStoppedChange({ node: title, guest }: MachineStep, home: string): TemporaryChange {
+export function buildStoppedGuestRecord({ node: title, guest }: MachineStep, home: string): TemporaryChange {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
@@ -46,11 +46,11 @@ const minBootS = 10 * 60;
  */
 async function readGuestBootId(step: MachineStep, context: RunContext): Promise<string> {
   try {
-    return await runQuery(getHostShell(context, step.node), machineStartIdQuery);
+    return await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery);
   } catch (error) {
-    const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= rollbackWindowMs - rollbackMarginMs;
+    const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= maxAutoRollbackSnapshotAgeMs - rollbackMarginMs;
     if (!isLastChance || !(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.node) throw error;
-    if (!consultRollbackGate(step, context, { isCausedByUpgrade: true }).allowed) throw error;
+    if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed) throw error;
     const { hostShell, guest } = getGuestNodeShell(step, context);
     if (((await readGuestUptimeS(hostShell, guest)) ?? 0) < minBootS) throw error;
     throw new PauseError('reboot.deadline', describeNotBack(step.node, error.message));
@@ -68,7 +68,7 @@ function describeNotBack(machine: string, seen: string): PauseReason {
 async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
   const { now, stopping, ...order } = await runQueries(getHostShell(context, node), {
-    now: machineStartIdQuery,
+    now: bootAndInitStartIdQuery,
     stopping: isShuttingDownQuery,
     timer: unitStateQuery(`${unit}.timer`),
     service: unitStateQuery(unit),
@@ -105,7 +105,7 @@ async function handleShutdownTimeout(
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
   const { hostShell, guest } = getGuestNodeShell(step, context);
-  const unit = guestUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
+  const unit = guestOperationUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
   const start = await readSystemdJobState(hostShell, unit);
   if (start.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is starting the guest` };
   const upS = await readGuestUptimeS(hostShell, guest);
@@ -119,8 +119,8 @@ async function handleShutdownTimeout(
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     return undefined;
   }
-  if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return stillRunning;
-  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name), detail: 'it is still running' });
+  if (!didCommandFailBeforeTouchingGuest(log) && !(await isIgnoringShutdown(step, context))) return stillRunning;
+  await context.record({ type: 'loan.returned', loan: buildStoppedGuestRecord(step, hostShell.host.name), detail: 'it is still running' });
   throw new PauseError('reboot.refused', {
     what: `${step.node} could not be restarted`,
     seen: cause,
@@ -146,17 +146,17 @@ export const restartMachineHandler = defineMachineStep(
   },
   {
     remember: async (step, context) => {
-      const bootId = await runQuery(getHostShell(context, step.node), machineStartIdQuery);
-      const before = getBaselineList(step, 'start', context)?.[0] ?? bootId;
+      const bootId = await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery);
+      const before = getMachineBaselineList(step, 'start', context)?.[0] ?? bootId;
       // A reboot or power loss of its node may have restarted the guest since the upgrade, which makes another restart unnecessary.
       return { start: before !== bootId && (await readRestartReasons(step, context)).length === 0 ? before : bootId };
     },
     dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),
     run: async (step, { start }, context) => {
-      if ((await queryBeforeChanges(runQuery(getHostShell(context, step.node), machineStartIdQuery))) !== start) return;
+      if ((await queryOrThrowStepNotStarted(runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery))) !== start) return;
       if (step.guest === undefined) return scheduleReboot(getHostShell(context, step.node), context.state().run);
       const { hostShell, guest } = getGuestNodeShell(step, context);
-      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      await context.record({ type: 'loan.taken', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
       await startSystemdJob(hostShell, getRestartUnit(step, context), guestRestartArgv(guest, guestShutdownTimeoutS));
     },
     probe: async (step, { start }, context) => {
@@ -168,7 +168,7 @@ export const restartMachineHandler = defineMachineStep(
       if (late !== undefined) return late;
       if ((await readGuestBootId(step, context)) === start) return { ...notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, getRestartUnit(step, context), job.kind);
-      const change = buildGuestStoppedChange(step, hostShell.host.name);
+      const change = buildStoppedGuestRecord(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         return { yes: true, detail: 'already restarted with its node' };
       await context.record({ type: 'loan.returned', loan: change });

@@ -5,15 +5,15 @@ import {
   enabledServicesQuery,
   filterEnabledServices,
   listeningPortsQuery,
-  dataMountsQuery,
+  dataFileSystemMountsQuery,
   globalIpAddressesQuery,
   podmanContainersQuery,
   runningServicesQuery,
-  machineStartIdQuery,
+  bootAndInitStartIdQuery,
 } from '../../../clients/linux/os-facts.ts';
 import {
-  mountedAtBootQuery,
-  processOwnersQuery,
+  fstabBootMountsQuery,
+  processServicesQuery,
   autostartContainersQuery,
   getContainerServiceName,
   isSwarmTask,
@@ -28,7 +28,7 @@ import { netstatListenersQuery, openrcEnabledServicesQuery, openrcStartedService
 import { runQuery, runQueryList, runQueries } from '../../../clients/core/query.ts';
 import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
 import { unattendedUpgradesService } from '../../../clients/apt/unattended-upgrades.ts';
-import { assessDisruption } from '../../../gates/disruption.ts';
+import { assessMachineDowntime } from '../../../gates/disruption.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
@@ -39,7 +39,7 @@ import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
-import { listPassingServiceChecks, getConfiguredServiceChecks, readDnsDependency, isDnsServer } from './service-probes.ts';
+import { listPassingServiceChecks, getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
 import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
@@ -49,13 +49,13 @@ export interface MachineBaseline {
 }
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
-export interface ExtraBaselineChecks {
+export interface ExtraMachineBaselineChecks {
   read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
   /** Maps the key of each list to a function that formats the message for an item that has disappeared. */
   readonly missing: Readonly<Record<string, (name: string) => string>>;
 }
 
-const noExtraChecks: ExtraBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
+const noExtraChecks: ExtraMachineBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
 
 const baselineQueries = {
   running: runningServicesQuery,
@@ -64,19 +64,19 @@ const baselineQueries = {
   runlevels: openrcEnabledServicesQuery,
   listeners: listeningPortsQuery,
   plainListeners: netstatListenersQuery,
-  mounts: dataMountsQuery,
+  mounts: dataFileSystemMountsQuery,
   docker: dockerContainersQuery,
   podman: podmanContainersQuery,
   failed: failedUnitsQuery,
   addresses: globalIpAddressesQuery,
-  start: machineStartIdQuery,
+  start: bootAndInitStartIdQuery,
 };
 
 /** @param isFirstReading True for the reading before the upgrade, which also records what starts automatically at boot. */
 async function readBaseline(
   step: MachineStep,
   context: RunContext,
-  extra: ExtraBaselineChecks,
+  extra: ExtraMachineBaselineChecks,
   isFirstReading: boolean,
 ): Promise<MachineBaseline> {
   const hostShell = getHostShell(context, step.node);
@@ -148,7 +148,7 @@ async function readAutostartFacts(
 ): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
   // Podman has no daemon, so its containers start at boot only if this service is enabled.
   const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
-  const { owners, mountedAtBoot } = await runQueries(hostShell, { owners: processOwnersQuery, mountedAtBoot: mountedAtBootQuery });
+  const { owners, mountedAtBoot } = await runQueries(hostShell, { owners: processServicesQuery, mountedAtBoot: fstabBootMountsQuery });
   const restarted = await runQueryList(hostShell, [
     ...(docker.length === 0 ? [] : [autostartContainersQuery('docker', docker)]),
     ...(ofPodman.length === 0 ? [] : [autostartContainersQuery('podman', ofPodman)]),
@@ -163,7 +163,7 @@ async function readAutostartFacts(
 }
 
 /** Returns the steps that record a machine's baseline and compare the machine with it. */
-export function createBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
+export function createMachineBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
   return {
     look: createRecordBaselineHandler(extra),
     precheck: compareWithBaseline(extra, finishTurnNow),
@@ -185,7 +185,7 @@ async function readGuestLock(step: MachineStep, context: RunContext): Promise<st
 }
 
 /** Creates the step that records the baseline. The step then waits until the guest is not locked, for example by a backup. */
-const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
+const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
   defineMachineStep(
     {
       deadlineKeys: ['drain'],
@@ -202,7 +202,7 @@ const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
         const lock = await readGuestLock(step, context);
         if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
-        const verdict = assessDisruption(isDnsServer({ ports }) ? [await readDnsDependency(addresses, context)] : []);
+        const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
         if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
         const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
         for (const { text } of failing)
@@ -231,7 +231,7 @@ const missingItemMessages: Readonly<Record<string, (name: string, before: Machin
   answers: (name) => `${name} does not respond`,
 };
 
-export interface BaselineDifference {
+export interface MachineBaselineDifference {
   /** Messages about items that should have started automatically but are missing or have failed. */
   readonly regressions: readonly string[];
   /** Problems that a rollback would not fix: lists that can no longer be read, and hardware faults such as a failing disk. */
@@ -245,11 +245,11 @@ const hardwareLists: readonly string[] = ['disks'];
 const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
 
 /** Returns what has disappeared or failed since the baseline was recorded. */
-export function diffBaselines(
+export function diffMachineBaselines(
   before: MachineBaseline,
   current: MachineBaseline,
-  extra: ExtraBaselineChecks['missing'] = {},
-): BaselineDifference {
+  extra: ExtraMachineBaselineChecks['missing'] = {},
+): MachineBaselineDifference {
   const counts = (what: string, name: string): boolean | 'not-undone' => {
     if (hardwareLists.includes(what)) return 'not-undone';
     return !autostartOnlyLists.includes(what) || before['lasting']?.includes(buildAutostartKey(what, name)) === true;
@@ -287,7 +287,7 @@ const stableForMs = 10_000;
 const giveUpAfterMs = { service: 60_000, other: 3 * 60_000 };
 
 /** Decides what happens to a machine that does not return to its baseline. */
-type OnDifference = (step: MachineStep, difference: BaselineDifference, context: RunContext) => Promise<StepProbeResult>;
+type OnDifference = (step: MachineStep, difference: MachineBaselineDifference, context: RunContext) => Promise<StepProbeResult>;
 
 const failTurn: OnDifference = (step, difference) => {
   const code = difference.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
@@ -303,11 +303,11 @@ const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   return { yes: true, detail: `${describeDamage(difference)}, so it is restarted now instead of with its node` };
 };
 
-function describeDamage({ regressions: worse, beyondRollback: notUndone }: BaselineDifference): string {
+function describeDamage({ regressions: worse, beyondRollback: notUndone }: MachineBaselineDifference): string {
   return [...worse, ...notUndone].join('; ');
 }
 
-const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDifference) =>
+const compareWithBaseline = (extra: ExtraMachineBaselineChecks, onDifference: OnDifference) =>
   defineMachineStep(
     {
       deadlineKeys: ['rejoin'],
@@ -323,7 +323,7 @@ const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDiffere
         const { steps } = context.state();
         const before = (getStepMemo(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineBaseline;
         const current = await readBaseline(step, context, extra, false);
-        const difference = diffBaselines(before, current, extra.missing);
+        const difference = diffMachineBaselines(before, current, extra.missing);
         const damage = describeDamage(difference);
         const isDown = (before['services'] ?? []).some((name) => current['services']?.includes(name) === false);
         const observations = lastObservations(context);

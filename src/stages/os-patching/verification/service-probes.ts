@@ -2,7 +2,7 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { isDnsServerResponding, nameServersQuery, findServiceCheckFailure } from '../../../clients/linux/service-check.ts';
 import { getMachineSettings } from '../../../config/machine-settings.ts';
-import type { Dependency } from '../../../gates/disruption.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -49,7 +49,10 @@ export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<R
  *
  * @param addresses The addresses of the DNS server that is about to be patched.
  */
-export async function readDnsDependency(addresses: readonly string[], context: RunContext): Promise<QueryResult<Dependency>> {
+export async function readAlternativeDnsServers(
+  addresses: readonly string[],
+  context: RunContext,
+): Promise<QueryResult<MachineDependency>> {
   const others = (await runQuery(getLocalShell(context), nameServersQuery)).filter((address) => !addresses.includes(address));
   const peers = others.map(async (address) => ({ address, answers: await isDnsServerResponding(address, 'udp', context.runtime.ports) }));
   return knownValue({ kind: 'dns', peers: await Promise.all(peers) });

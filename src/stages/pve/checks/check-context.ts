@@ -6,7 +6,7 @@ import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 
-export type CheckScope =
+export type PreflightScope =
   /**
    * The checks run before anything is changed. If a run already exists, `run` is its ID and `loans` lists its temporary changes, so that
    * its own lock and changes are not reported as problems. `only` lists the requested nodes and is empty for all nodes. `refreshed` is true
@@ -36,12 +36,12 @@ export type FindingDraft = Omit<Finding, 'check'>;
 export type CheckResult = FindingDraft | readonly FindingDraft[];
 
 /** A check is a pure, synchronous function. */
-export type PreflightCheck = (context: CheckContext) => CheckResult;
+export type PreflightCheck = (context: PreflightContext) => CheckResult;
 
-export interface CheckContext {
+export interface PreflightContext {
   readonly cluster: ClusterState;
   readonly config: Config;
-  readonly scope: CheckScope;
+  readonly scope: PreflightScope;
   /** At the start of a run, all nodes to be patched. Later, only the node that is patched next. */
   readonly checkedNodes: readonly NodeFacts[];
   /** The reachable nodes among `checkedNodes`. Only the SSH check reports unreachable ones. */
@@ -66,7 +66,7 @@ export interface RunOwnedState {
   readonly noout: readonly string[];
 }
 
-export function createCheckContext(cluster: ClusterState, config: Config, scope: CheckScope): CheckContext {
+export function createPreflightContext(cluster: ClusterState, config: Config, scope: PreflightScope): PreflightContext {
   const inQuestion = cluster.nodes.filter((node) => isInScope(node, config, scope));
   const evacuated = new Map(inQuestion.map((node) => [node.name, willBeEvacuated(node, cluster, config, scope)]));
   const temporaryChanges = scope.loans ?? [];
@@ -87,7 +87,12 @@ export function createCheckContext(cluster: ClusterState, config: Config, scope:
 }
 
 /** Builds the finding for a required fact that could not be read. */
-export function unknownFinding(subject: string, what: string, why: string, severity: FindingSeverity = 'unknown'): FindingDraft {
+export function buildUnreadableFactFinding(
+  subject: string,
+  what: string,
+  why: string,
+  severity: FindingSeverity = 'unknown',
+): FindingDraft {
   return {
     severity,
     subject,
@@ -98,12 +103,12 @@ export function unknownFinding(subject: string, what: string, why: string, sever
 }
 
 /** An obstacle to draining or rebooting a node blocks the run only if the node will be drained or rebooted. */
-export function getEvacuationSeverity(node: string, context: CheckContext): 'blocker' | 'warning' {
+export function getDrainObstacleSeverity(node: string, context: PreflightContext): 'blocker' | 'warning' {
   return context.willEvacuate(node) ? 'blocker' : 'warning';
 }
 
 /** An unreachable node is still checked if it was meant to be patched. */
-function isInScope(node: NodeFacts, config: Config, scope: CheckScope): boolean {
+function isInScope(node: NodeFacts, config: Config, scope: PreflightScope): boolean {
   if (scope.when === 'before-node' && node.name !== scope.node) return false;
   const only = scope.when === 'start' ? (scope.only ?? []) : [];
   if (!node.host.answered) return !config.excluded_nodes.includes(node.name) && (only.length === 0 || only.includes(node.name));
@@ -114,7 +119,7 @@ function isInScope(node: NodeFacts, config: Config, scope: CheckScope): boolean 
  * Predicts whether a node will be drained or rebooted. The answer is yes if its pending packages are unknown. It is also yes for the
  * current node when nothing is left to install: that node has just been patched, and this is the last check before its reboot.
  */
-function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: CheckScope): boolean {
+function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;
   const planned = buildNodePlan(node.name, cluster, config);
   if (planned.kind === 'left') return scope.when === 'before-node';

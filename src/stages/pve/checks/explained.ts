@@ -1,9 +1,9 @@
 /** Explains what each check means and how to fix its findings. */
-import type { Explanation } from '../../../model/run/finding.ts';
+import type { ProblemCodeExplanation } from '../../../model/run/finding.ts';
 import type { CheckName } from './preflight.ts';
 
 /** The explanations by check name. `approval` is not a preflight check: it is verified first, and only when the timer starts the run. */
-export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Explanation>> = {
+export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', ProblemCodeExplanation>> = {
   approval: {
     means:
       'The timer runs only approved plans (`timer: approved-plans`). This plan has not been approved, or the cluster has changed since it was.',

@@ -6,9 +6,9 @@ import type { Config } from '../../../config/schema.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { checkBackups } from './guests/backups.ts';
-import { checkRebootDue, checkBootLoader, checkBootFacts, checkNextBoot, checkNewKernel } from './nodes/boot.ts';
+import { checkRebootDue, checkBootLoader, checkBootStateIsReadable, checkNextBoot, checkNewKernelFallback } from './nodes/boot.ts';
 import { checkCeph } from './cluster/ceph.ts';
-import { checkConfigNames } from './cluster/config-names.ts';
+import { checkConfiguredNodesAndGuestsExist } from './cluster/config-names.ts';
 import { checkAptCacheSpace, checkBootSpace, checkRootSpace } from './nodes/disk-space.ts';
 import { checkAptHolds, checkDpkg, checkUnattendedUpgrades } from './nodes/dpkg.ts';
 import { checkGuestMoves } from './guests/migration.ts';
@@ -21,19 +21,19 @@ import { checkLoadBalancers } from './cluster/load-balancers.ts';
 import { checkQuorum } from './cluster/quorum.ts';
 import { checkNodesOnline, checkSshAccess } from './cluster/reachability.ts';
 import { checkRepositories, checkSubscription } from './nodes/repositories.ts';
-import { createCheckContext, type PreflightCheck, type CheckScope } from './check-context.ts';
+import { createPreflightContext, type PreflightCheck, type PreflightScope } from './check-context.ts';
 import { checkStorageServers, addStorageConsumerWarnings } from './cluster/storage-servers.ts';
 import { checkStorages, checkZfs } from './nodes/storages.ts';
 import { checkBackupServer, checkRunningTasks } from './nodes/tasks.ts';
-import { checkReplacedPrograms, checkFailedUnits, checkServices } from './nodes/services.ts';
+import { checkOutdatedProcesses, checkFailedUnits, checkServices } from './nodes/services.ts';
 import { checkCorosyncConfig, checkClocks, checkPveVersions } from './cluster/consistency.ts';
 import { checkHolds, checkLeftoverUnits, checkClusterLock, checkMaintenanceWindow } from './cluster/start-conditions.ts';
 
-export type { CheckScope } from './check-context.ts';
+export type { PreflightScope } from './check-context.ts';
 
 /** The checks are listed with their names in display order: first the cluster, then nodes, then guests. */
 export const preflightChecks = [
-  ['config-names', checkConfigNames],
+  ['config-names', checkConfiguredNodesAndGuestsExist],
   ['lock', checkClusterLock],
   ['window', checkMaintenanceWindow],
   ['quorum', checkQuorum],
@@ -53,12 +53,12 @@ export const preflightChecks = [
   ['services', checkServices],
   ['failed-units', checkFailedUnits],
   ['backup-server', checkBackupServer],
-  ['boot-facts', checkBootFacts],
+  ['boot-facts', checkBootStateIsReadable],
   ['boot-loader', checkBootLoader],
   ['next-boot', checkNextBoot],
   ['reboot-due', checkRebootDue],
-  ['new-kernel', checkNewKernel],
-  ['replaced-programs', checkReplacedPrograms],
+  ['new-kernel', checkNewKernelFallback],
+  ['replaced-programs', checkOutdatedProcesses],
   ['root-space', checkRootSpace],
   ['boot-space', checkBootSpace],
   ['archive-space', checkAptCacheSpace],
@@ -85,8 +85,8 @@ export type CheckName = (typeof preflightChecks)[number][0];
  * @param scope What is about to happen. The run's own temporary changes are not reported.
  * @returns The findings in the order of the checks.
  */
-export function runPreflightChecks(cluster: ClusterState, config: Config, scope: CheckScope): readonly Finding[] {
-  const context = createCheckContext(cluster, config, scope);
+export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {
+  const context = createPreflightContext(cluster, config, scope);
   const findings = preflightChecks.flatMap(([name, runCheck]) => [runCheck(context)].flat().map((draft) => ({ check: name, ...draft })));
   return addStorageConsumerWarnings(findings, cluster);
 }

@@ -4,8 +4,8 @@
  * RESTEnvironment.pm.
  */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, nonEmptyLines, matchOrThrow, isFileNotFound, type Query } from '../../../clients/core/query.ts';
-import type { BackupAttempt, VmidChange } from '../../../model/guests/backup.ts';
+import { rawQuery, nonEmptyLines, matchOutputOrThrow, isFileNotFound, type Query } from '../../../clients/core/query.ts';
+import type { BackupAttempt, GuestCreationOrRemoval } from '../../../model/guests/backup.ts';
 import type { GuestKind } from '../../../model/guests/guest.ts';
 import { combineQueryResults, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 
@@ -23,7 +23,7 @@ export const backupLogsQuery: Query<readonly BackupLog[]> = rawQuery(
   (result, source, fail) => {
     if (result.exitCode !== 0 && !isFileNotFound(result)) throw fail();
     return nonEmptyLines(result.stdout).flatMap((line): readonly BackupLog[] => {
-      const [name, seconds] = matchOrThrow(line, /^(.+)\.log (\d+(?:\.\d+)?)$/, 'a log', source);
+      const [name, seconds] = matchOutputOrThrow(line, /^(.+)\.log (\d+(?:\.\d+)?)$/, 'a log', source);
       const [, kind, vmid] = /^(qemu|lxc)-(\d{1,10})$/.exec(name) ?? [];
       return kind === 'qemu' || kind === 'lxc' ? [{ kind, vmid: Number(vmid), atMs: Math.round(Number(seconds) * 1000) }] : [];
     });
@@ -36,7 +36,7 @@ export const finishedBackupsQuery: Query<readonly string[]> = rawQuery(
   (result, source, fail) => {
     if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
     return nonEmptyLines(result.stdout).flatMap((line) => {
-      const [path, text] = matchOrThrow(line, /^([^:]+):(.*)$/, 'a line of a log', source);
+      const [path, text] = matchOutputOrThrow(line, /^([^:]+):(.*)$/, 'a line of a log', source);
       const [, vmid] = /^[-\d]+ [:\d]+ INFO: Finished Backup of VM (\d{1,10}) \(/.exec(text) ?? [];
       return ['qemu', 'lxc'].map((kind) => `${kind}-${vmid ?? ''}`).filter((name) => path === `${vzdumpLogFolder}/${name}.log`);
     });
@@ -46,7 +46,7 @@ export const finishedBackupsQuery: Query<readonly string[]> = rawQuery(
 interface TaskHistory {
   /** These backups failed before they wrote a log, for example because their storage was offline. */
   readonly failedBackups: readonly BackupAttempt[];
-  readonly vmidChanges: readonly VmidChange[];
+  readonly vmidChanges: readonly GuestCreationOrRemoval[];
 }
 
 const taskTypes = 'vzdump|qmcreate|vzcreate|qmdestroy|vzdestroy';
@@ -65,9 +65,9 @@ export const taskHistoryQuery: Query<TaskHistory> = rawQuery(
     // The file `index.1` does not exist until `index` has been rotated.
     if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
     const failedBackups: BackupAttempt[] = [];
-    const vmidChanges: VmidChange[] = [];
+    const vmidChanges: GuestCreationOrRemoval[] = [];
     for (const line of nonEmptyLines(result.stdout)) {
-      const [type, vmid, endedAt, outcome] = matchOrThrow(line, taskLine, 'a task', source);
+      const [type, vmid, endedAt, outcome] = matchOutputOrThrow(line, taskLine, 'a task', source);
       // A backup job for several guests does not list their VMIDs. Guests that it missed are detected by the age of their backups.
       if (vmid === '') continue;
       const task = { vmid: Number(vmid), atMs: Number.parseInt(endedAt, 16) * 1000 };

@@ -4,7 +4,7 @@
  */
 import { guestStatusQuery, type GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { Query } from '../../../clients/core/query.ts';
-import type { GuestAccess } from '../../../ports/shell.ts';
+import type { GuestAccessViaNode } from '../../../ports/shell.ts';
 
 /**
  * The script prints the same output as `qm status` or `pct status`. It falls back to that command if the guest is on another node, stopped
@@ -42,7 +42,7 @@ exec @ARGV;
 `;
 
 /** Returns the same result as `guestStatusQuery`, except for the uptime. */
-export function guestStateQuery(guest: Pick<GuestAccess, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
+export function guestStateQuery(guest: Pick<GuestAccessViaNode, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
   const { command, parse } = guestStatusQuery(guest);
   return { command: { ...command, argv: ['perl', '-e', guestStatePerlScript, ...command.argv] }, parse };
 }

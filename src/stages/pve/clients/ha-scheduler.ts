@@ -1,5 +1,11 @@
 /** Reads and writes the settings of the HA scheduler, which are in the `crs` option of datacenter.cfg. */
-import { assertNotOption, mutatingCommand, runOrThrow, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
+import {
+  assertNotCliOption,
+  mutatingCommand,
+  runCommandOrThrow,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../../clients/core/command.ts';
 
 /** Automatic rebalancing is off by default. */
 export function isHaRebalanceEnabled(crs: string | undefined): boolean {
@@ -29,5 +35,8 @@ export function withHaRebalanceDisabled(crs: string): string {
  * @throws CommandFailedError, ShellError
  */
 export async function setHaSchedulerOptions(target: HostShell, crs: string): Promise<void> {
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', '/cluster/options', '--crs', assertNotOption(crs)));
+  await runCommandOrThrow(
+    target,
+    mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', '/cluster/options', '--crs', assertNotCliOption(crs)),
+  );
 }

@@ -2,7 +2,7 @@
 import type { PathFacts } from '../../../model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, listProgramErrors, nonEmptyLines, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { rawQuery, listProgramStderrLines, nonEmptyLines, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 /** These values are the file type bits of a mode (`man inode`). */
 const kindByMode: Readonly<Record<number, PathFacts['kind']>> = { 0x2000: 'device', 0x4000: 'folder', 0x6000: 'disk' };
@@ -19,14 +19,14 @@ export function statPathsQuery(paths: readonly string[]): Query<ReadonlyMap<stri
     const found = new Map(
       nonEmptyLines(result.stdout).map((line) => {
         const [, mode, path] = /^([\da-f]{1,8}) (\/.*)$/.exec(line) ?? [];
-        if (mode === undefined || path === undefined || !paths.includes(path)) throw unparsableOutput(source, 'a file', line);
+        if (mode === undefined || path === undefined || !paths.includes(path)) throw createUnparsableOutputError(source, 'a file', line);
         const bits = parseInt(mode, 16);
         return [path, { kind: kindByMode[bits & 0xf000] ?? 'file', executable: (bits & 0o111) !== 0 } as const] as const;
       }),
     );
     // stat prints one error for each remaining path, in argument order.
     const others = paths.filter((path) => !found.has(path));
-    const errors = listProgramErrors(result, 'stat');
+    const errors = listProgramStderrLines(result, 'stat');
     if (others.length !== errors.length || result.exitCode > 1) throw fail();
     const reasons = errors.map((line) => line.replace(/^.*: /, ''));
     return new Map<string, QueryResult<PathFacts>>([

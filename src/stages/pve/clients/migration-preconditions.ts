@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { GuestKind } from '../../../model/guests/guest.ts';
 import type { LocalDisk, MigrationPreconditions } from '../placement/preconditions.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import { lenientBoolean, lenientNumber, lenientString, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { lenientBoolean, lenientNumber, lenientString, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { rawQuery, type Query } from '../../../clients/core/query.ts';
 
@@ -23,23 +23,26 @@ const perNodeSchema = z.union([
 
 const diskSchema = z.looseObject({
   volid: lenientString,
-  size: optionalField(lenientNumber),
-  cdrom: optionalField(lenientBoolean),
-  is_cloudinit: optionalField(lenientBoolean),
-  is_tpmstate: optionalField(lenientBoolean),
-  is_vmstate: optionalField(lenientBoolean),
+  size: optionalJsonField(lenientNumber),
+  cdrom: optionalJsonField(lenientBoolean),
+  is_cloudinit: optionalJsonField(lenientBoolean),
+  is_tpmstate: optionalJsonField(lenientBoolean),
+  is_vmstate: optionalJsonField(lenientBoolean),
 });
 
 const vmSchema = z.looseObject({
-  allowed_nodes: optionalField(z.array(z.string())),
-  not_allowed_nodes: optionalField(perNodeSchema),
-  local_disks: optionalField(z.array(diskSchema)),
-  local_resources: optionalField(z.array(z.string())),
-  'mapped-resources': optionalField(z.array(z.string())),
-  'mapped-resource-info': optionalField(z.record(z.string(), z.unknown())),
+  allowed_nodes: optionalJsonField(z.array(z.string())),
+  not_allowed_nodes: optionalJsonField(perNodeSchema),
+  local_disks: optionalJsonField(z.array(diskSchema)),
+  local_resources: optionalJsonField(z.array(z.string())),
+  'mapped-resources': optionalJsonField(z.array(z.string())),
+  'mapped-resource-info': optionalJsonField(z.record(z.string(), z.unknown())),
 });
 
-const ctSchema = z.looseObject({ 'allowed-nodes': optionalField(z.array(z.string())), 'not-allowed-nodes': optionalField(perNodeSchema) });
+const ctSchema = z.looseObject({
+  'allowed-nodes': optionalJsonField(z.array(z.string())),
+  'not-allowed-nodes': optionalJsonField(perNodeSchema),
+});
 
 /**
  * This query must run on the guest's node. Source: the `migrate-precond-*` recordings in test/recorded.

@@ -1,7 +1,7 @@
 /** Detects, stops and starts ProxLB, a third-party load balancer that would move guests during a run. */
 import type { ShellCommand } from '../../../ports/shell.ts';
-import { mutatingCommand, runOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
-import { rawQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { mutatingCommand, runCommandOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
+import { rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 const proxlbUnit = 'proxlb.service';
 
@@ -14,7 +14,7 @@ export const isProxlbActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', proxlbUnit),
   (result, source) => {
     const state = result.stdout.trim();
-    if (!/^[a-z-]+$/.test(state)) throw unparsableOutput(source, proxlbUnit, result.stdout || result.stderr);
+    if (!/^[a-z-]+$/.test(state)) throw createUnparsableOutputError(source, proxlbUnit, result.stdout || result.stderr);
     return /^(active|activating|deactivating|reloading|refreshing)$/.test(state);
   },
 );
@@ -29,7 +29,7 @@ export function stopProxlbCommand(): ShellCommand {
  * @throws CommandFailedError, ShellError
  */
 export async function stopProxlb(target: HostShell): Promise<void> {
-  await runOrThrow(target, stopProxlbCommand());
+  await runCommandOrThrow(target, stopProxlbCommand());
 }
 
 export function startProxlbCommand(): ShellCommand {
@@ -38,5 +38,5 @@ export function startProxlbCommand(): ShellCommand {
 
 /** @throws CommandFailedError, ShellError */
 export async function startProxlb(target: HostShell): Promise<void> {
-  await runOrThrow(target, startProxlbCommand());
+  await runCommandOrThrow(target, startProxlbCommand());
 }

@@ -3,9 +3,15 @@
  * and reverts the temporary changes. It is a shell script, because proxroll is not installed on the peer.
  */
 import { ShellError, type ShellCommand } from '../../../ports/shell.ts';
-import { mutatingCommand, runOrThrow, assertNotOption, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
+import {
+  mutatingCommand,
+  runCommandOrThrow,
+  assertNotCliOption,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../../clients/core/command.ts';
 import { cephBaseArgv } from '../../../clients/proxmox/ceph.ts';
-import { guardUnitName } from '../../../clients/linux/unit-names.ts';
+import { rebootGuardUnitName } from '../../../clients/linux/unit-names.ts';
 
 export interface RebootGuard {
   readonly run: string;
@@ -25,7 +31,7 @@ export const rebootGuardScript = [
   'if [ "$3" = ha ]; then ha-manager crm-command node-maintenance disable "$1"; fi',
   `if [ "$4" = noout ]; then ${cephBaseArgv.join(' ')} osd unset-group noout "$1"; fi`,
   'if [ -x /usr/sbin/sendmail ]; then printf "Subject: %s is not back (proxroll)\\n\\n%s\\n" "$1" "$said" | /usr/sbin/sendmail root; fi',
-  // `writeGuardNotifications` stores the notifications in this file before the reboot. curl runs as nobody, because it parses network
+  // `writeRebootGuardNotifications` stores the notifications in this file before the reboot. curl runs as nobody, because it parses network
   // responses.
   'if [ -s "/run/proxroll-guard-$2" ]; then setpriv --reuid=nobody --regid=nogroup --clear-groups curl --config - <"/run/proxroll-guard-$2" || logger -p daemon.err -t proxroll "not every receiver was told that $1 is not back (curl: $?)"; rm -f "/run/proxroll-guard-$2"; fi',
 ].join('; ');
@@ -45,7 +51,7 @@ const legacyGuardScript = [
 
 /** The file is on a tmpfs and only root can read it. */
 function getMessagesPath(run: string): string {
-  return `/run/${guardUnitName(run)}`;
+  return `/run/${rebootGuardUnitName(run)}`;
 }
 
 /**
@@ -53,9 +59,9 @@ function getMessagesPath(run: string): string {
  *
  * @throws CommandFailedError, ShellError
  */
-export async function writeGuardNotifications(target: HostShell, run: string, text: string): Promise<void> {
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'install', '-m', '600', '/dev/null', getMessagesPath(run)));
-  await runOrThrow(target, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', getMessagesPath(run)), stdin: text });
+export async function writeRebootGuardNotifications(target: HostShell, run: string, text: string): Promise<void> {
+  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'install', '-m', '600', '/dev/null', getMessagesPath(run)));
+  await runCommandOrThrow(target, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', getMessagesPath(run)), stdin: text });
 }
 
 /**
@@ -63,17 +69,17 @@ export async function writeGuardNotifications(target: HostShell, run: string, te
  *
  * @throws CommandFailedError, ShellError
  */
-export async function removeGuardNotifications(target: HostShell, run: string): Promise<void> {
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', getMessagesPath(run)));
+export async function removeRebootGuardNotifications(target: HostShell, run: string): Promise<void> {
+  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', getMessagesPath(run)));
 }
 
 function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout }: RebootGuard, script: string): ShellCommand {
   const timer = [`--on-active=${afterS}s`, '--timer-property=AccuracySec=1s', '--collect', '--quiet'];
-  const scriptArguments = [assertNotOption(node), run, haMaintenance ? 'ha' : '-', noout ? 'noout' : '-'];
+  const scriptArguments = [assertNotCliOption(node), run, haMaintenance ? 'ha' : '-', noout ? 'noout' : '-'];
   return mutatingCommand(
     commandTimeoutsMs.systemd,
     'systemd-run',
-    `--unit=${guardUnitName(run)}`,
+    `--unit=${rebootGuardUnitName(run)}`,
     ...timer,
     '--',
     'sh',
@@ -91,9 +97,9 @@ function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout }: Reb
  */
 export async function startRebootGuard(target: HostShell, guard: RebootGuard): Promise<void> {
   try {
-    await runOrThrow(target, buildStartGuardCommand(guard, rebootGuardScript));
+    await runCommandOrThrow(target, buildStartGuardCommand(guard, rebootGuardScript));
   } catch (error) {
     if (!(error instanceof ShellError && error.kind === 'login')) throw error;
-    await runOrThrow(target, buildStartGuardCommand(guard, legacyGuardScript));
+    await runCommandOrThrow(target, buildStartGuardCommand(guard, legacyGuardScript));
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the state of storage replication from the source node. */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 export interface ReplicationState {
   /** A job ID looks like `101-0`. */
@@ -20,7 +20,7 @@ export const replicationStateQuery: Query<readonly ReplicationState[]> = textQue
   (stdout, source) => {
     const [head, ...lines] = nonEmptyLines(stdout);
     // pvesr prints the heading even if there are no jobs.
-    if (head === undefined || !/^JobID\s/.test(head)) throw unparsableOutput(source, 'the heading', head);
+    if (head === undefined || !/^JobID\s/.test(head)) throw createUnparsableOutputError(source, 'the heading', head);
     return lines.flatMap((line): ReplicationState[] => {
       const [, job, last] = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+\d+\s+\S/.exec(line) ?? [];
       const lastSyncS = last === undefined ? undefined : parseSyncTime(last);

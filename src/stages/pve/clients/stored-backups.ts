@@ -1,17 +1,17 @@
 /** Lists the backups on a storage. Source: API2/Storage/Content.pm in pve-storage, and `list_volumes` in its Plugin.pm and PBSPlugin.pm. */
 import { z } from 'zod';
-import { lenientNumber, lenientString, jsonQuery, optionalField } from '../../../clients/core/lenient-json.ts';
+import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import type { Query } from '../../../clients/core/query.ts';
 import type { StoredBackup } from '../../../model/guests/backup.ts';
 
 const volumeSchema = z.object({
   volid: z.string(),
-  subtype: optionalField(z.string()),
-  vmid: optionalField(lenientNumber),
-  ctime: optionalField(lenientNumber),
-  size: optionalField(lenientNumber),
-  verification: optionalField(z.object({ state: optionalField(lenientString) })),
+  subtype: optionalJsonField(z.string()),
+  vmid: optionalJsonField(lenientNumber),
+  ctime: optionalJsonField(lenientNumber),
+  size: optionalJsonField(lenientNumber),
+  verification: optionalJsonField(z.object({ state: optionalJsonField(lenientString) })),
 });
 
 /**

@@ -7,7 +7,14 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { pveshGetCommand, clusterTasksQuery, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
-import { runQuery, textQuery, unparsableOutput, nonEmptyLines, type OutputOrigin, type Query } from '../../../clients/core/query.ts';
+import {
+  runQuery,
+  textQuery,
+  createUnparsableOutputError,
+  nonEmptyLines,
+  type CommandOutputOrigin,
+  type Query,
+} from '../../../clients/core/query.ts';
 import type { TaskFacts } from '../../../model/cluster/node.ts';
 import { z } from 'zod';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
@@ -36,7 +43,7 @@ export const pmxcfsVersionQuery: Query<PmxcfsVersion> = textQuery(
     const [, started] = /"starttime":\s*(\d+)/.exec(files ?? '') ?? [];
     const [, members] = /"clinfo":\s*(\d+)/.exec(files ?? '') ?? [];
     if (files?.includes('"vmlist":') !== true || started === undefined || members === undefined)
-      throw unparsableOutput(source, 'the change counters', text);
+      throw createUnparsableOutputError(source, 'the change counters', text);
     const tasks = [...text.slice(files.length).matchAll(/"([^"]+)":\s*\{[^{}]*"tasklist":\s*(\d+)/g)].map(
       ([, node, count]) => `${node} ${count}`,
     );
@@ -80,7 +87,7 @@ export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/var/log/pve/tasks/active'),
   (text, source) => {
     const lines = nonEmptyLines(text);
-    if (lines.length === 0) throw unparsableOutput(source, 'a task', text);
+    if (lines.length === 0) throw createUnparsableOutputError(source, 'a task', text);
     return lines.flatMap((line) => parseActiveTask(line, source));
   },
 );
@@ -88,12 +95,12 @@ export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
 /**
  * A running task's line is `UPID 0`. A finished task also has its end time in hexadecimal seconds and its outcome: `UPID 1 6B016B43 OK`.
  */
-function parseActiveTask(line: string, source: OutputOrigin): readonly TaskFacts[] {
+function parseActiveTask(line: string, source: CommandOutputOrigin): readonly TaskFacts[] {
   const [, upid = '', ended] = /^(UPID:\S+) [01]( [0-9A-Fa-f]{8}( .*)?)?$/.exec(line) ?? [];
   const [, node, startedAt, type, id = '', user] =
     /^UPID:([^:]+):[0-9A-F]+:[0-9A-F]+:([0-9A-F]{8}):([^:]+):([^:]*):([^:]+):$/i.exec(upid) ?? [];
   if (node === undefined || startedAt === undefined || type === undefined || user === undefined)
-    throw unparsableOutput(source, 'a task', line);
+    throw createUnparsableOutputError(source, 'a task', line);
   return ended === undefined ? [{ upid, node, type, id, user, startedAtS: Number.parseInt(startedAt, 16) }] : [];
 }
 

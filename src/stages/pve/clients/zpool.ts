@@ -2,7 +2,7 @@
 import type { ZfsHealth, ZfsPoolFacts } from '../../../model/cluster/node.ts';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 /**
  * The result is `absent` if there are no pools, no kernel module or no `zpool` command. Source: `man zpool-status` and check_status in
@@ -22,7 +22,7 @@ export const zpoolStatusQuery: Query<ZfsHealth> = rawQuery(
     if (text === 'all pools are healthy') return { kind: 'healthy' };
     // Some versions of zpool print this to stderr.
     if (/^no pools available/.test(text === '' ? result.stderr : text)) return { kind: 'absent' };
-    if (text === '') throw unparsableOutput(source, 'the state of the pools', text);
+    if (text === '') throw createUnparsableOutputError(source, 'the state of the pools', text);
     const pools = redactLikelySecrets(result.stdout)
       .split(/^(?= *pool: )/m)
       .filter((part) => /^ *pool: /.test(part))

@@ -8,7 +8,7 @@ import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getGuestHost } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 
@@ -36,5 +36,5 @@ function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { c
   // If the guest's name differs from the configured one, its VMID was reused. An empty name is accepted, because guest names are briefly
   // unknown after a node boots.
   const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
-  return isServer && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
+  return isServer && needsEvacuation(guest) && evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

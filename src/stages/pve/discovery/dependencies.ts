@@ -1,20 +1,20 @@
-/** Reads what currently depends on a machine, so that `assessDisruption` can decide whether the machine may be stopped or restarted. */
+/** Reads what currently depends on a machine, so that `assessMachineDowntime` can decide whether the machine may be stopped or restarted. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { identifyGuest, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
-import { assessDisruption, type Dependency, type DisruptionVerdict } from '../../../gates/disruption.ts';
+import { guestToMachineIdentity, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
+import { assessMachineDowntime, type MachineDependency, type DisruptionVerdict } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks } from './backup-servers.ts';
 import { isGuestUp } from './live-guests.ts';
 import { refreshClusterState } from './refresh.ts';
 
-type Dependencies = readonly QueryResult<Dependency>[];
+type Dependencies = readonly QueryResult<MachineDependency>[];
 
 /**
  * Reads which running guests have their disks on these machines. Nothing is queried if the machines serve no storage.
@@ -48,7 +48,7 @@ function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
  * Counts the votes that would remain without the quorum device. Each node is queried directly, because corosync is slow to notice a lost
  * node.
  */
-export async function readQuorumDependency(context: RunContext): Promise<QueryResult<Dependency>> {
+export async function readQuorumDependency(context: RunContext): Promise<QueryResult<MachineDependency>> {
   const results = await Promise.all(
     context
       .getClusterState()
@@ -65,11 +65,11 @@ export async function readQuorumDependency(context: RunContext): Promise<QueryRe
 
 /** Decides whether a drain may shut this guest down or restart it elsewhere, given the backup tasks and storages that depend on it. */
 export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<DisruptionVerdict> {
-  if (!methodRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
+  if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
   const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];
-  return assessDisruption([
-    ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): Dependency => ({ kind: 'backup-server', runningTasks: length }))),
-    ...(await readStorageDependencies([identifyGuest(guest)], context, cluster)),
+  return assessMachineDowntime([
+    ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
+    ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
   ]);
 }

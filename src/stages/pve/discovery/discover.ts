@@ -5,7 +5,7 @@
  */
 import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
 import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
-import { configuredVotesQuery, type ConfiguredVotes } from '../../../clients/proxmox/cluster/corosync-config.ts';
+import { corosyncConfiguredVotesQuery, type CorosyncConfiguredVotes } from '../../../clients/proxmox/cluster/corosync-config.ts';
 import type { ClusterConfig, ReplicationJob } from '../../../clients/proxmox/cluster/cluster-config.ts';
 import { lockHolderQuery } from '../../../clients/proxmox/cluster/cluster-lock.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
@@ -24,14 +24,14 @@ import { arpTableQuery } from '../clients/neighbours.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { isNonConsoleTask, qdeviceQuery, filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import { replicationStateQuery, type ReplicationState } from '../clients/replication.ts';
-import { resourceFileQueries, getResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { runQueries, tryQuery, errorToUnknownValue, type Query, type QueryResults } from '../../../clients/core/query.ts';
 import { buildQuorumFacts, quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
-import type { HostQueryResult, NodeFacts, NodeFiles, PathFacts, TaskFacts } from '../../../model/cluster/node.ts';
+import type { HostQueryResult, NodeFacts, NodePathFactsByName, PathFacts, TaskFacts } from '../../../model/cluster/node.ts';
 import { listRequiredHostPaths, getStorageIdFromPath } from '../../../model/guests/host-paths.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
-import type { HaFacts, Membership, QuorumFacts, ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { HaFacts, ClusterMembership, QuorumFacts, ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { ShellError, type Host, type Shell } from '../../../ports/shell.ts';
 import { addBackupListings } from './backup-listings.ts';
 import { addBackupServerTasks } from './backup-servers.ts';
@@ -108,7 +108,7 @@ async function collectRunningTasks(
 }
 
 /** Holds the part of the cluster state that changes while guests move. */
-export interface GuestObservation {
+export interface GuestAndHaState {
   readonly guests: QueryResult<readonly GuestFacts[]>;
   readonly storages: ClusterState['storages'];
   readonly ha: QueryResult<HaFacts>;
@@ -123,12 +123,12 @@ export interface GuestObservation {
  *
  * @param nowMs The current time, used to compute the age of the HA manager's status.
  */
-export async function observeGuests(local: HostShell, nowMs: number): Promise<GuestObservation> {
-  const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...resourceFileQueries });
+export async function observeGuests(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
+  const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
   const { placements, configs, cluster: clusterConfig } = files;
   const needsApi = written.known && written.value === undefined;
   const [resources, haData] = await Promise.all([
-    getResourcesWithApiFallback(local, files),
+    getClusterResourcesWithApiFallback(local, files),
     needsApi ? tryRead(() => readHaStateFromApi(local)) : (written as QueryResult<HaStatusAndResources>),
   ]);
   const ha = mapQueryResult(haData, ({ status, resources: managed }) =>
@@ -190,7 +190,7 @@ function addNodeAddresses(
 /** If a guest's configuration refers to a file on its node, every node is checked for that file. */
 async function addNodeFiles(
   nodes: readonly HostQueryResult[],
-  { guests, cluster: clusterConfig, storages }: GuestObservation,
+  { guests, cluster: clusterConfig, storages }: GuestAndHaState,
   shell: Shell,
   hosts: readonly Host[],
 ): Promise<readonly HostQueryResult[]> {
@@ -214,7 +214,7 @@ async function addNodeFiles(
       const found = new Map(
         groups.flatMap((group, groupIndex) => group.map((path) => [path, getPathFacts(results[groupIndex], path)] as const)),
       );
-      const files: NodeFiles = Object.fromEntries(
+      const files: NodePathFactsByName = Object.fromEntries(
         paths.map(([name, path]) => [name, mapQueryResult(found.get(path) ?? notQueried, (facts) => ({ ...facts, path }))]),
       );
       return { ...node, facts: { ...node.facts, files } };
@@ -239,7 +239,7 @@ function resolveFilePath(name: string, clusterConfig: QueryResult<ClusterConfig>
 }
 
 /** Only a guest's own node knows when its replicas were last synchronised. */
-async function addReplicas(view: GuestObservation, shell: Shell, hosts: readonly Host[]): Promise<GuestObservation> {
+async function addReplicas(view: GuestAndHaState, shell: Shell, hosts: readonly Host[]): Promise<GuestAndHaState> {
   if (!view.guests.known || !view.cluster.known || view.cluster.value.replication.length === 0) return view;
   const replicated = view.guests.value.filter((guest) => guest.replicas !== undefined);
   const sourceHosts = hosts.filter((host) => replicated.some((guest) => guest.node === host.name));
@@ -335,16 +335,16 @@ function buildGuestFacts(
   );
 }
 
-const noVotes: ConfiguredVotes = { nodes: [], device: false };
+const noVotes: CorosyncConfiguredVotes = { nodes: [], device: false };
 
 interface QuorumObservation {
   readonly quorum: QueryResult<QuorumFacts>;
-  readonly configured: QueryResult<ConfiguredVotes>;
+  readonly configured: QueryResult<CorosyncConfiguredVotes>;
 }
 
 /** The quorum device is queried only if the configuration or corosync's vote count shows that there is one. */
 async function observeQuorum(local: HostShell): Promise<QuorumObservation> {
-  const { quorum, configured } = await tryQueries(local, { quorum: quorumQuery, configured: configuredVotesQuery });
+  const { quorum, configured } = await tryQueries(local, { quorum: quorumQuery, configured: corosyncConfiguredVotesQuery });
   if (!quorum.known) return { quorum, configured };
   const hasQdeviceVotes = quorum.value.qdeviceVotes !== undefined || quorum.value.flags.includes('Qdevice');
   const device =
@@ -371,8 +371,8 @@ async function addQdeviceGuest(
 function buildMembership(
   members: ClusterMemberList,
   quorum: QueryResult<QuorumFacts>,
-  configured: QueryResult<ConfiguredVotes>,
-): Membership {
+  configured: QueryResult<CorosyncConfiguredVotes>,
+): ClusterMembership {
   if (members.kind === 'lone') return { kind: 'lone' };
   const { name, unheard } = members;
   if (unheard !== undefined) return { kind: 'cluster', name, quorum: unknownValue(unheard), unheard };
@@ -394,9 +394,9 @@ function listMemberHosts(members: ClusterMemberList): readonly Host[] {
 
 function buildNodeFacts(
   members: ClusterMemberList,
-  configured: QueryResult<ConfiguredVotes>,
+  configured: QueryResult<CorosyncConfiguredVotes>,
   hosts: readonly NodeFacts['host'][],
-  rows: GuestObservation['nodes'],
+  rows: GuestAndHaState['nodes'],
 ): readonly NodeFacts[] {
   if (members.kind === 'lone')
     return [{ name: members.ownNode, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(members.ownNode) }];

@@ -111,7 +111,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
 }
 
 /** Returns why the node is not fully in maintenance mode yet, or `undefined` if it is. */
-export function explainPendingMaintenance(ha: HaFacts, node: string): string | undefined {
+export function explainWhyNotInHaMaintenance(ha: HaFacts, node: string): string | undefined {
   const haNode = ha.kind === 'used' ? ha.nodes[node] : undefined;
   if (haNode === undefined || (haNode.state === 'maintenance' && haNode.lrmMode === 'maintenance')) return undefined;
   return `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`;

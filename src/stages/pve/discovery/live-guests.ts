@@ -6,7 +6,7 @@ import { runningContainersQuery, type GuestStatusOnNode } from '../../../clients
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import { nodeServicesQuery } from '../../../clients/linux/systemd.ts';
+import { pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts, type GuestKind } from '../../../model/guests/guest.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
@@ -37,7 +37,7 @@ export interface NodeBootState {
 
 /** @throws UnreadableStateError, ShellError */
 export async function readNodeBootState(node: string, context: RunContext): Promise<NodeBootState> {
-  const { upFor, services } = await runQueries(getHostShell(context, node), { upFor: nodeUptimeQuery, services: nodeServicesQuery });
+  const { upFor, services } = await runQueries(getHostShell(context, node), { upFor: nodeUptimeQuery, services: pveServiceStatesQuery });
   if (!upFor.known) throw new UnreadableStateError(upFor.why);
   if (!services.known) throw new UnreadableStateError(services.why);
   const uptimeS = upFor.value.programsS;

@@ -4,10 +4,10 @@ import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
 import { mustLeaveBeforeReboot } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { NodeBaseline } from '../../../model/plan/step.ts';
+import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
-export function buildNodeBaseline(name: string, cluster: ClusterState): NodeBaseline {
+export function buildNodeBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
   const facts = getHostFacts(cluster, name);
   return {
     bootId: facts.bootId.known ? facts.bootId.value : '',
@@ -26,7 +26,7 @@ export function buildNodeBaseline(name: string, cluster: ClusterState): NodeBase
       : [],
     ...(facts.kernel.known ? { kernel: facts.kernel.value.running } : {}),
     ...(facts.pveVersion.known ? { pveVersion: facts.pveVersion.value } : {}),
-    ...(facts.links.known ? { links: filterConfiguredLinks(facts.links.value, facts.configuredLinks) } : {}),
+    ...(facts.links.known ? { links: filterConfiguredInterfaces(facts.links.value, facts.configuredLinks) } : {}),
     ...(facts.corosyncLinks.known ? { corosyncLinks: facts.corosyncLinks.value } : {}),
     ...(facts.kernelErrors.known ? { kernelErrors: facts.kernelErrors.value } : {}),
     ...(facts.clockSynchronised.known ? { clockSynchronised: facts.clockSynchronised.value } : {}),
@@ -37,7 +37,7 @@ export function buildNodeBaseline(name: string, cluster: ClusterState): NodeBase
 }
 
 /** Only interfaces that the node configures at boot are expected after a reboot. A VPN or container engine creates its interfaces later. */
-export function filterConfiguredLinks(links: readonly string[], configured: HostFacts['configuredLinks']): readonly string[] {
+export function filterConfiguredInterfaces(links: readonly string[], configured: HostFacts['configuredLinks']): readonly string[] {
   if (configured?.known !== true || configured.value.length === 0) return links;
   const configuredNames = new Set(configured.value);
   return links.filter((name) => configuredNames.has(name));

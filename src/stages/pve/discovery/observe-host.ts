@@ -1,17 +1,26 @@
 /** Collects the facts that one node reports about itself. */
-import { mergeRepositoryLists } from '../../../clients/apt/apt-get.ts';
-import { partialDownloadSizeQuery, partialUpgradeSimulationQuery, downloadSizeQuery } from '../../../clients/apt/simulation.ts';
+import { mergeConfiguredAndFetchedRepositories } from '../../../clients/apt/apt-get.ts';
+import {
+  partialUpgradeDownloadSizeQuery,
+  partialUpgradeSimulationQuery,
+  upgradeDownloadSizeQuery,
+} from '../../../clients/apt/simulation.ts';
 import { activeTasksQuery } from '../clients/tasks.ts';
 import { buildBackupAttempts, backupLogsQuery, finishedBackupsQuery, taskHistoryQuery } from '../clients/backup-logs.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { backupServerPackage, backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import {
   listPackagesChangedSinceBoot,
-  pickCompatibilityVersions,
+  pickClusterCompatibilityVersions,
   type InstalledVersions,
   type PackageInstallTimes,
 } from '../../../clients/apt/dpkg.ts';
-import { assessBootOnceSupport, grubMountQuery, supportsOneShotBootQuery, hasLoaderDefaultQuery } from '../clients/boot/boot-once.ts';
+import {
+  assessBootOnceSupport,
+  grubMountQuery,
+  supportsOneShotBootQuery,
+  hasSystemdBootDefaultEntryQuery,
+} from '../clients/boot/boot-once.ts';
 import {
   bootIdQuery,
   estimateClockOffset,
@@ -21,7 +30,7 @@ import {
   cpuModelQuery,
   nodeFileSystemsQuery,
   holdFilesQuery,
-  memoryQuery,
+  hostMemoryQuery,
   rebootRequiredFileQuery,
   rebootRequiredPackagesQuery,
   listPackagesRequiringReboot,
@@ -31,7 +40,7 @@ import {
 } from '../../../clients/linux/host.ts';
 import { readDkms } from '../clients/boot/dkms.ts';
 import { dmesgErrorsQuery, mergeKernelErrors, kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
-import { staleProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
+import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { buildKernelFacts, kernelQueries } from '../../../clients/linux/kernel.ts';
 import { corosyncConfigQuery } from '../../../clients/proxmox/cluster/corosync-config.ts';
 import { configuredInterfaceNamesQuery, corosyncLinksQuery, activeInterfaceNamesQuery } from '../../../clients/linux/network.ts';
@@ -49,7 +58,7 @@ import {
 import { isProxlbActiveQuery } from '../clients/proxlb.ts';
 import { unattendedUpgradesPackage, isUnattendedUpgradesActive } from '../../../clients/apt/unattended-upgrades.ts';
 import { runQueryList, runQueries, type Query, type QueryResults } from '../../../clients/core/query.ts';
-import { failedUnitsQuery, nodeServicesQuery, proxrollUnitsQuery } from '../../../clients/linux/systemd.ts';
+import { failedUnitsQuery, pveServiceStatesQuery, proxrollUnitsQuery } from '../../../clients/linux/systemd.ts';
 import { isKexecDisabledQuery, isKernelLockedDownQuery, kexecUnsafeDriversQuery } from '../clients/boot/kexec.ts';
 import {
   blockDevicesQuery,
@@ -65,7 +74,7 @@ import { gib } from '../../../model/text/format.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, isEmptyPackageSet, selectSecurityUpdates } from '../../../model/packages/package-set.ts';
 import type { Config } from '../../../config/schema.ts';
-import type { FastRestartFacts, HostFacts, HostQueryResult, TaskFacts } from '../../../model/cluster/node.ts';
+import type { FastRebootFacts, HostFacts, HostQueryResult, TaskFacts } from '../../../model/cluster/node.ts';
 import { findActiveHold } from '../../../model/cluster/hold.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Clock } from '../../../ports/clock.ts';
@@ -104,10 +113,10 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     vmProcesses: vmProcessesQuery,
     codename: osCodenameQuery,
     clockSynchronised: clockSynchronisedQuery,
-    memory: memoryQuery,
+    memory: hostMemoryQuery,
     cpuModel: cpuModelQuery,
     failedUnits: failedUnitsQuery,
-    services: nodeServicesQuery,
+    services: pveServiceStatesQuery,
     links: activeInterfaceNamesQuery,
     configuredLinks: configuredInterfaceNamesQuery,
     addressesOfName: resolveHostnameQuery(target.host.name),
@@ -149,7 +158,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
   return {
     ...facts,
     uptimeS,
-    repositories: fetched.known ? mapQueryResult(configured, (all) => mergeRepositoryLists(all, fetched.value)) : fetched,
+    repositories: fetched.known ? mapQueryResult(configured, (all) => mergeConfiguredAndFetchedRepositories(all, fetched.value)) : fetched,
     ...(await readSelectedUpgrades(target, results, config)),
     kernel: buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry }),
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
@@ -169,7 +178,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
     // An expired hold is ignored.
     hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
-    versions: mapQueryResult(installed, pickCompatibilityVersions),
+    versions: mapQueryResult(installed, pickClusterCompatibilityVersions),
     // The pve-manager package has the product's version, and dpkg is a second faster than pveversion.
     pveVersion: getPveVersion(installed),
     ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined
@@ -185,10 +194,10 @@ const slowerQueries = {
   kernelPins: kernelQueries.kernelPins,
   bootLoader: kernelQueries.bootLoader,
   knowsOneShot: supportsOneShotBootQuery,
-  ownDefault: hasLoaderDefaultQuery,
+  ownDefault: hasSystemdBootDefaultEntryQuery,
   grubFolder: grubMountQuery,
   grubDefault: kernelQueries.grubDefault,
-  staleProcesses: staleProcessesQuery,
+  staleProcesses: replacedExecutableProcessesQuery,
   subscribed: hasSubscriptionKeyQuery,
   fileSystems: nodeFileSystemsQuery,
   zfs: zpoolStatusQuery,
@@ -264,13 +273,13 @@ async function readSelectedUpgrades(
   const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
   if (config.upgrade === 'full' || !pending.known) {
     if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
-    const [fetchBytes] = await runQueryList(target, [downloadSizeQuery]);
+    const [fetchBytes] = await runQueryList(target, [upgradeDownloadSizeQuery]);
     return { pending, fetchBytes };
   }
   const chosen = selectSecurityUpdates(pending.value, config.upgrade_also);
   if (chosen.length === 0) return { pending: knownValue({ ...emptyPackageSet, keptBack: pending.value.keptBack }) };
   if (mayLackSpace)
-    return runQueries(target, { pending: partialUpgradeSimulationQuery(chosen), fetchBytes: partialDownloadSizeQuery(chosen) });
+    return runQueries(target, { pending: partialUpgradeSimulationQuery(chosen), fetchBytes: partialUpgradeDownloadSizeQuery(chosen) });
   const [set] = await runQueryList(target, [partialUpgradeSimulationQuery(chosen)]);
   return { pending: set };
 }
@@ -314,7 +323,7 @@ async function readFastRestartFacts(
   target: HostShell,
   store: StateStore,
   { upFor, installed, bootId }: KnownBootFacts,
-): Promise<FastRestartFacts> {
+): Promise<FastRebootFacts> {
   return {
     isCounted: mapQueryResult(upFor, ({ softReboots }) => softReboots !== undefined),
     hasKexec: mapQueryResult(installed, (versions) => versions['kexec-tools'] !== undefined),

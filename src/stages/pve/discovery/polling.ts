@@ -88,16 +88,20 @@ interface PollResult {
  * @param hasQueuedGuest Whether a guest is waiting to be moved.
  * @param hasFreeSlot Whether another guest operation may start.
  */
-export function classifyPollWait(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
+export function classifyWhatGuestPollAwaits(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
   if (hasQueuedGuest && (hasFreeSlot || operations === 0)) return 'anything';
   return operations === 0 ? 'ha-manager' : 'nothing';
 }
 
-export function isPollDue(now: number, operations: number, last: GuestPollState): boolean {
+export function isGuestPollDue(now: number, operations: number, last: GuestPollState): boolean {
   return operations !== last.operations || now >= last.nextMs;
 }
 
-export function recordPoll(now: number, { seen, waiting, operations, waitsFor, files }: PollResult, last: GuestPollState): GuestPollState {
+export function recordGuestPoll(
+  now: number,
+  { seen, waiting, operations, waitsFor, files }: PollResult,
+  last: GuestPollState,
+): GuestPollState {
   const waitingVmids = waiting.map(({ vmid }) => vmid).join(',');
   const sinceMs = waitingVmids === last.waitingVmids && last !== initialGuestPollState ? last.sinceMs : now;
   return {

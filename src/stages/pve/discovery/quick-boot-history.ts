@@ -2,7 +2,7 @@
  * Records whether a node may use quick boots (kexec), in one file per node in the state folder. A node qualifies once it comes back
  * healthy from a normal reboot. It is disqualified if it does not come back healthy from a quick boot.
  */
-import type { FastRestartFacts } from '../../../model/cluster/node.ts';
+import type { FastRebootFacts } from '../../../model/cluster/node.ts';
 import { ignoreDiskFull, type StateStore } from '../../../ports/store.ts';
 
 /** The path is relative to the state folder. Deleting the file resets the node's history. */
@@ -14,7 +14,7 @@ const earnedMarker = 'earned\n';
  * @param bootId The node's current boot ID. If an attempt was recorded under this ID, the node has not rebooted yet, so the attempt has not
  *   failed.
  */
-export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRestartFacts['quickBoots']> {
+export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRebootFacts['quickBoots']> {
   const text = await store.read(getQuickBootHistoryPath(node));
   if (text === undefined) return 'not yet';
   return text === earnedMarker || text === formatAttemptMarker(bootId) ? 'earned' : 'lost';

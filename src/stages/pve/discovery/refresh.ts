@@ -1,6 +1,6 @@
 /** Refreshes the fast-changing parts of the cluster state: guests, storages, HA, memory and quorum votes. */
 import type { NodeResource } from '../../../clients/proxmox/cluster/cluster-resources.ts';
-import { memoryQuery } from '../../../clients/linux/host.ts';
+import { hostMemoryQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { withPeakMemoryUsage, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
@@ -76,7 +76,7 @@ async function readNodeMemory(
   const broadcast = knownValue({ totalBytes: maxMemoryBytes, availableBytes: maxMemoryBytes - memoryBytes });
   if (!previous.memory.known || previous.memory.value.cachedBytes === undefined) return broadcast;
   try {
-    return knownValue(await runQuery(getHostShell(context, name), memoryQuery));
+    return knownValue(await runQuery(getHostShell(context, name), hostMemoryQuery));
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return broadcast;

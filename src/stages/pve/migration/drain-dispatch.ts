@@ -1,6 +1,6 @@
 /** Starts moving guests off a node. Each target is chosen from current facts, and the guest's home node is journaled before it leaves. */
 import { isAtIncomingMigrationLimit } from '../placement/concurrency.ts';
-import { identifyGuest, listStorageConsumers } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStorageConsumers } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { chooseMigrationTarget, listMigrationTargets, type MigrationTargetChoice } from '../placement/targets.ts';
@@ -10,29 +10,29 @@ import type { DrainStep } from '../../../model/plan/step.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import {
   canMoveToFreeCapacity,
-  needsTargetNode,
-  methodRestartsGuest,
+  evacuationNeedsTargetNode,
+  evacuationRestartsGuest,
   chooseEvacuationMethod,
 } from '../../../model/guests/evacuation-method.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { createDisruptionPause } from '../../../engine/safety/disruption-gate.ts';
+import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
-import { hasGuestWaitedTooLong, canOperateOnGuest, addFailedMoveAttempt, type MoverState } from './mover.ts';
+import { hasGuestWaitedTooLong, canOperateOnGuest, addFailedMoveAttempt, type GuestMoverState } from './mover.ts';
 import { getMigrationBlockersByNode, type MigrationPreconditionCache } from './precondition-cache.ts';
-import { startGuestOperation, findGuestTemporaryChange, recordGuestStopped, getActiveMoves } from './guest-operation.ts';
+import { startGuestOperation, findGuestTemporaryChange, recordGuestStopped, getActiveGuestMoves } from './guest-operation.ts';
 import { getFirstGuestOperation, findOnlineFallbackNode, findNodeWhereStartFailed } from './offline-move-phases.ts';
 import {
   getStorageReservedForMoves,
   getMemoryReservedForHaMoves,
   getMemoryReservedForMoves,
-  addBytesByTarget,
-  type BytesByTarget,
+  sumReservedBytesByTarget,
+  type ReservedBytesByTarget,
   findPlannedTargetNode,
-  listPendingCapacityMoves,
+  listPendingMovesToFreeCapacity,
 } from './reserved-capacity.ts';
 
-export interface DrainState extends MoverState<DrainStep> {
+export interface DrainState extends GuestMoverState<DrainStep> {
   readonly preconditions: MigrationPreconditionCache;
 }
 
@@ -71,7 +71,7 @@ export async function continueOfflineMove(
 }
 
 function isTargetAtMoveLimit(node: string, cluster: ClusterState, context: RunContext): boolean {
-  return isAtIncomingMigrationLimit(node, getActiveMoves(context), cluster, context.runtime.config.limits);
+  return isAtIncomingMigrationLimit(node, getActiveGuestMoves(context), cluster, context.runtime.config.limits);
 }
 
 /** @returns `false` if the guest has to wait, for example for a target or for other moves to the same node. */
@@ -101,7 +101,7 @@ export async function tryEvacuateGuest(
   if (obstacles === 'not-now') return false;
   const reserved = {
     memory: getMemoryReservedForHaMoves(guest.node, cluster, context),
-    disks: getStorageReservedForMoves(getActiveMoves(context), cluster),
+    disks: getStorageReservedForMoves(getActiveGuestMoves(context), cluster),
   };
   const choice = chooseDrainTarget(guest, waiting, cluster, drain, obstacles, reserved);
   if ('refused' in choice) {
@@ -135,7 +135,7 @@ export async function tryEvacuateGuest(
  */
 async function mustWaitForWork(guest: GuestFacts, cluster: ClusterState, { records, context }: DrainState): Promise<boolean> {
   const verdict = await assessGuestRestart(guest, cluster, context);
-  if (verdict.kind === 'refuse') throw createDisruptionPause({ node: formatGuestTitle(guest) }, verdict);
+  if (verdict.kind === 'refuse') throw createUnsafeRebootPause({ node: formatGuestTitle(guest) }, verdict);
   records.get(guest.vmid).blockingWork = verdict.kind === 'proceed' ? undefined : `${formatGuestTitle(guest)}: ${verdict.why}`;
   return verdict.kind === 'wait';
 }
@@ -177,15 +177,17 @@ function chooseDrainTarget(
   cluster: ClusterState,
   { records, context }: DrainState,
   obstacles: Readonly<Record<string, readonly string[]>> = {},
-  reserved: { readonly memory: BytesByTarget; readonly disks: BytesByTarget } = { memory: {}, disks: {} },
+  reserved: { readonly memory: ReservedBytesByTarget; readonly disks: ReservedBytesByTarget } = { memory: {}, disks: {} },
 ): MigrationTargetChoice {
   const { config } = context.runtime;
   const planned = findPlannedTargetNode(guest, guest.node, context.state());
   const options = {
     against: obstacles,
-    reservedBytes: addBytesByTarget(getMemoryReservedForMoves(getActiveMoves(context), cluster), reserved.memory),
+    reservedBytes: sumReservedBytesByTarget(getMemoryReservedForMoves(getActiveGuestMoves(context), cluster), reserved.memory),
     copying: reserved.disks,
-    alsoLeaving: waiting.filter((other) => other.vmid !== guest.vmid && needsTargetNode(chooseEvacuationMethod(other, cluster, config))),
+    alsoLeaving: waiting.filter(
+      (other) => other.vmid !== guest.vmid && evacuationNeedsTargetNode(chooseEvacuationMethod(other, cluster, config)),
+    ),
     olderTargets: 'allow' as const,
     ...(planned === undefined ? {} : { planned }),
   };
@@ -207,18 +209,18 @@ function getHomeNode(guest: GuestFacts, context: RunContext): string {
 }
 
 /** Lists the planned moves that free capacity on other nodes for the drained guests, and that can start now. */
-export function listReadyCapacityMoves(
+export function listReadyMovesToFreeCapacity(
   { guests, snapshot: cluster }: ClusterWithGuests,
   activeMoves: readonly GuestMove[],
   { step, records, context }: DrainState,
 ): readonly { readonly guest: GuestFacts; readonly to: string }[] {
   const { config } = context.runtime;
   const options = {
-    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), cluster),
+    reservedBytes: getMemoryReservedForMoves(getActiveGuestMoves(context), cluster),
     olderTargets: 'allow' as const,
     haMaintenance: 'allow' as const,
   };
-  const pending = listPendingCapacityMoves(step.node, guests, context.state(), (vmid) => records.hasFailed(vmid));
+  const pending = listPendingMovesToFreeCapacity(step.node, guests, context.state(), (vmid) => records.hasFailed(vmid));
   return pending.flatMap(({ guest, move }) => {
     const method = chooseEvacuationMethod(guest, cluster, config);
     if (
@@ -227,7 +229,7 @@ export function listReadyCapacityMoves(
       !canMoveToFreeCapacity(method)
     )
       return [];
-    if (methodRestartsGuest(method, guest.kind) && listStorageConsumers(identifyGuest(guest), cluster).length > 0) return [];
+    if (evacuationRestartsGuest(method, guest.kind) && listStorageConsumers(guestToMachineIdentity(guest), cluster).length > 0) return [];
     const target = listMigrationTargets(guest, cluster, config, options).find((candidate) => candidate.node === move.to);
     return target !== undefined && target.obstacles.length === 0 ? [{ guest, to: move.to }] : [];
   });
@@ -238,7 +240,12 @@ export function listReadyCapacityMoves(
  *
  * @returns `false` if the move was not started.
  */
-export async function tryStartCapacityMove(guest: GuestFacts, to: string, cluster: ClusterState, drain: DrainState): Promise<boolean> {
+export async function tryStartMoveToFreeCapacity(
+  guest: GuestFacts,
+  to: string,
+  cluster: ClusterState,
+  drain: DrainState,
+): Promise<boolean> {
   const { context } = drain;
   if (!canOperateOnGuest(guest, drain) || isTargetAtMoveLimit(to, cluster, context)) return false;
   if (await mustWaitForWork(guest, cluster, drain)) return false;

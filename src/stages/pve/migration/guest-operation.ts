@@ -11,7 +11,7 @@ import {
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { clusterMembersQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { guestUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
@@ -44,7 +44,7 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationUnit(move, context), buildOperationArgv(guest, how, to));
 }
 
-export function getActiveMoves(context: RunContext): readonly GuestMove[] {
+export function getActiveGuestMoves(context: RunContext): readonly GuestMove[] {
   return listActiveGuestMoves(context.state());
 }
 
@@ -71,7 +71,7 @@ export async function recordGuestStopped(
 }
 
 export function getGuestOperationUnit(move: GuestMove, context: RunContext): string {
-  return guestUnitName(move.vmid, context.state().run, move.attempt);
+  return guestOperationUnitName(move.vmid, context.state().run, move.attempt);
 }
 
 function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string): Argv {
@@ -158,7 +158,7 @@ const getWatchedOperations = createPerRunState(() => new Map<string, WatchedOper
  *
  * @returns The reason for cancelling, or `undefined` if the operation may continue.
  */
-export async function checkMoveCancellation(move: GuestMove, unit: string, context: RunContext): Promise<string | undefined> {
+export async function checkWhetherToCancelMove(move: GuestMove, unit: string, context: RunContext): Promise<string | undefined> {
   const now = context.runtime.ports.clock.elapsed();
   const watched = getWatchedOperation(unit, context);
   const allowedMin =

@@ -2,7 +2,7 @@
  * Watches the HA manager move guests off a node in maintenance. The HA manager retries failed moves forever, so we read the cluster's task
  * list to detect moves that will never succeed.
  */
-import { findFailureCause } from '../../../clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../../clients/core/failure-cause.ts';
 import { runningContainersQuery, classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import { runQuery, errorToUnknownValue } from '../../../clients/core/query.ts';
@@ -21,7 +21,7 @@ import { buildNodeStepId, type DrainStep, type StepId } from '../../../model/pla
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
-import { findFailedHaServices, explainPendingMaintenance, listHaServices } from '../discovery/ha-settled.ts';
+import { findFailedHaServices, explainWhyNotInHaMaintenance, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { readClusterTasks, taskLogQuery } from '../clients/tasks.ts';
 import { formatGuestLogHint, saveGuestOperationLog } from './guest-operation.ts';
@@ -56,7 +56,7 @@ export function getHaGuestLocations(
  */
 export function describePendingHaMaintenance(node: string, cluster: ClusterState, context: RunContext): string | undefined {
   if (!context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
-  return cluster.ha.known ? explainPendingMaintenance(cluster.ha.value, node) : cluster.ha.why;
+  return cluster.ha.known ? explainWhyNotInHaMaintenance(cluster.ha.value, node) : cluster.ha.why;
 }
 
 /**
@@ -292,7 +292,7 @@ export async function readMigrationFailureCause(task: ClusterTask, context: RunC
   const log = await readTaskLog(task, context);
   if (log === undefined) return { why: task.outcome ?? 'it failed', isTransient: true };
   await saveGuestOperationLog({ vmid: Number(task.id), attempt: 'ha' }, log, context);
-  return { why: findFailureCause(log), isTransient: /^(busy|no-quorum)$/.test(classifyGuestCommandFailure(log)) };
+  return { why: findFailureCauseInLog(log), isTransient: /^(busy|no-quorum)$/.test(classifyGuestCommandFailure(log)) };
 }
 
 async function readTaskLog(task: ClusterTask, context: RunContext): Promise<string | undefined> {

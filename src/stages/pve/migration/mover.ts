@@ -8,7 +8,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { sleepUntilCompletion, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import { sleepUntilRemoteWorkEnds, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
@@ -23,20 +23,20 @@ import {
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import { getStepLimits, getStepHandler } from '../../../engine/steps/step-limits.ts';
 import {
-  classifyPollWait,
+  classifyWhatGuestPollAwaits,
   readPmxcfsVersion,
   hasPmxcfsChanged,
-  isPollDue,
-  recordPoll,
+  isGuestPollDue,
+  recordGuestPoll,
   initialGuestPollState,
   type GuestPollState,
 } from '../discovery/polling.ts';
-import { getActiveMoves } from './guest-operation.ts';
+import { getActiveGuestMoves } from './guest-operation.ts';
 import { GuestMoveRecords, type FailedMoveAttempt } from './guest-records.ts';
 import { pollGuestOperation, type GuestOperationResult } from './operation-result.ts';
 
 /** A step that moves guests keeps this state in memory between rounds. */
-export interface MoverState<S extends Step = Step> {
+export interface GuestMoverState<S extends Step = Step> {
   readonly step: S;
   readonly context: RunContext;
   /** This is a monotonic time (`clock.elapsed()`). */
@@ -47,7 +47,7 @@ export interface MoverState<S extends Step = Step> {
   lastPoll: GuestPollState;
 }
 
-export function createMoverState<S extends Step>(step: S, context: RunContext): MoverState<S> {
+export function createGuestMoverState<S extends Step>(step: S, context: RunContext): GuestMoverState<S> {
   return {
     step,
     context,
@@ -59,21 +59,21 @@ export function createMoverState<S extends Step>(step: S, context: RunContext): 
 }
 
 /** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
-export const getFinalMoverResults = createPerRunState(() => new Map<StepId, StepProbeResult>());
+export const getGuestMoverResultsByStep = createPerRunState(() => new Map<StepId, StepProbeResult>());
 
-export type MoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
+export type GuestMoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
 
 export type FailedGuestOperation = Extract<GuestOperationResult, { kind: 'stayed' }>;
 
 /** A strategy decides where guests belong and what happens when an operation fails. */
-export interface MoverStrategy {
+export interface GuestMoverStrategy {
   /** The mover calls this when `qm` or `pct` has reported success, before it verifies the guest's state. */
   onCommandSuccess?(move: GuestMove): void;
   onArrived(move: GuestMove, node: string): Promise<void>;
   /** @throws PauseError if the administrator has to decide. */
   onFailed(move: GuestMove, result: FailedGuestOperation): Promise<void>;
   /** Ends the round early without observing the cluster, or returns `undefined` to continue with `dispatch`. */
-  finishEarly(activeMoves: readonly GuestMove[]): Promise<MoverRoundResult | undefined> | MoverRoundResult | undefined;
+  finishEarly(activeMoves: readonly GuestMove[]): Promise<GuestMoverRoundResult | undefined> | GuestMoverRoundResult | undefined;
   /** Observes the cluster and starts the operations that are possible now. */
   dispatch(activeMoves: readonly GuestMove[]): Promise<{ readonly done: true } | MoveDispatchResult>;
 }
@@ -92,7 +92,7 @@ export interface MoveDispatchResult {
 /**
  * How often running migrations, shutdowns and starts are polled. Reading the state of all guests is more expensive and is done less often.
  */
-export const moverPollIntervalMs = 1000;
+export const guestMoverPollIntervalMs = 1000;
 
 /**
  * Runs rounds until the strategy is done or the deadline has passed.
@@ -104,7 +104,7 @@ export const moverPollIntervalMs = 1000;
  * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
  * @throws ProcessStoppedError if the process is asked to stop.
  */
-export async function moveGuests(mover: MoverState, strategy: MoverStrategy, deadlineMs: number): Promise<MoverRoundResult> {
+export async function moveGuests(mover: GuestMoverState, strategy: GuestMoverStrategy, deadlineMs: number): Promise<GuestMoverRoundResult> {
   const { step, context } = mover;
   const { clock } = context.runtime.ports;
   const { silenceMs = Number.POSITIVE_INFINITY } = getStepLimits(
@@ -139,13 +139,17 @@ export async function moveGuests(mover: MoverState, strategy: MoverStrategy, dea
       lastProgress = { ...lastProgress, state: context.state() };
     }
     // We poll without backoff during an offline move, because the guest stays down until its next operation starts.
-    const hasStoppedGuest = getActiveMoves(context).some(({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start');
-    const nextMs = hasStoppedGuest ? moverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, moverPollIntervalMs);
-    await sleepUntilCompletion(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
+    const hasStoppedGuest = getActiveGuestMoves(context).some(
+      ({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start',
+    );
+    const nextMs = hasStoppedGuest ? guestMoverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, guestMoverPollIntervalMs);
+    await sleepUntilRemoteWorkEnds(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
   }
 }
 
-async function catchTransientError(runOnce: () => Promise<MoverRoundResult>): Promise<MoverRoundResult & { readonly error?: Error }> {
+async function catchTransientError(
+  runOnce: () => Promise<GuestMoverRoundResult>,
+): Promise<GuestMoverRoundResult & { readonly error?: Error }> {
   try {
     return await runOnce();
   } catch (error) {
@@ -167,23 +171,23 @@ function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs
   return { type: 'warned', subject: node, what, next: `check the cause; the run ${waits}` };
 }
 
-async function runRound(mover: MoverState, strategy: MoverStrategy): Promise<MoverRoundResult> {
+async function runRound(mover: GuestMoverState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {
   const { context } = mover;
   const { clock } = context.runtime.ports;
   // Operations are polled before the cluster is observed. A guest that arrives in between still counts as moving and is not sent twice.
-  for (const move of getActiveMoves(context)) await pollAndHandleMove(move, mover, strategy);
+  for (const move of getActiveGuestMoves(context)) await pollAndHandleMove(move, mover, strategy);
   const activeMoves = listAwaitedMoves(mover);
   const finishEarly = await strategy.finishEarly(activeMoves);
   if (finishEarly !== undefined) return finishEarly;
-  if (!isPollDue(clock.elapsed(), activeMoves.length, mover.lastPoll) && !(await hasPmxcfsChanged(mover.lastPoll.files, context)))
+  if (!isGuestPollDue(clock.elapsed(), activeMoves.length, mover.lastPoll) && !(await hasPmxcfsChanged(mover.lastPoll.files, context)))
     return { done: false, seen: mover.lastPoll.seen };
   const files = await readPmxcfsVersion(context);
   try {
     const dispatched = await strategy.dispatch(activeMoves);
     if (dispatched.done) return dispatched;
     const operations = listAwaitedMoves(mover).length;
-    const waitsFor = classifyPollWait(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
-    mover.lastPoll = recordPoll(
+    const waitsFor = classifyWhatGuestPollAwaits(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
+    mover.lastPoll = recordGuestPoll(
       clock.elapsed(),
       { seen: dispatched.seen, waiting: dispatched.waiting, operations, waitsFor, files },
       mover.lastPoll,
@@ -198,15 +202,15 @@ async function runRound(mover: MoverState, strategy: MoverStrategy): Promise<Mov
   }
 }
 
-function listAwaitedMoves({ records, context }: MoverState): readonly GuestMove[] {
-  return getActiveMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
+function listAwaitedMoves({ records, context }: GuestMoverState): readonly GuestMove[] {
+  return getActiveGuestMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
 }
 
 /**
  * Polls one operation and passes its result to the strategy. A PauseError is stored instead of thrown, so that the run only pauses once all
  * active operations have ended.
  */
-async function pollAndHandleMove(move: GuestMove, mover: MoverState, strategy: MoverStrategy): Promise<void> {
+async function pollAndHandleMove(move: GuestMove, mover: GuestMoverState, strategy: GuestMoverStrategy): Promise<void> {
   try {
     const result = await pollGuestOperation(move, mover.context, () => strategy.onCommandSuccess?.(move));
     if (result.kind === 'arrived') await strategy.onArrived(move, result.on);
@@ -233,14 +237,14 @@ function mergePauses({ code, reason }: PauseError, { reason: other, draft }: Pau
 }
 
 /** @returns The number of failed attempts for this guest so far. */
-export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: MoverState): number {
+export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: GuestMoverState): number {
   const record = records.get(vmid);
   record.failedAttempts = [...record.failedAttempts, attempt];
   return record.failedAttempts.length;
 }
 
 /** Marks the guest as blocked, and returns whether it has now been blocked for at least `timeoutMs`. */
-export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: MoverState): boolean {
+export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: GuestMoverState): boolean {
   const now = context.runtime.ports.clock.elapsed();
   const record = records.get(vmid);
   record.blockedSinceMs ??= now;
@@ -248,12 +252,12 @@ export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records
 }
 
 /** Returns whether the guest is unlocked and its retry delay has passed. */
-export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: MoverState): boolean {
+export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: GuestMoverState): boolean {
   return lock === undefined && records.get(vmid).retryAtMs <= context.runtime.ports.clock.elapsed();
 }
 
 /** Returns whether at least one of the guests has no active operation. */
-export function hasIdleGuest(guests: readonly GuestFacts[], context: RunContext): boolean {
-  const busyVmids = new Set(getActiveMoves(context).map(({ vmid }) => vmid));
+export function hasGuestWithoutActiveMove(guests: readonly GuestFacts[], context: RunContext): boolean {
+  const busyVmids = new Set(getActiveGuestMoves(context).map(({ vmid }) => vmid));
   return guests.some(({ vmid }) => !busyVmids.has(vmid));
 }

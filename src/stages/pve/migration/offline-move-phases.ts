@@ -81,7 +81,7 @@ export function findOnlineFallbackNode(
   cluster: ClusterState,
   { state, runtime: observed }: RunContext,
 ): string | undefined {
-  const fallbackNode = findFallbackNode(listMovesOfGuest(state(), vmid), node, observed.config.attempts.guest);
+  const fallbackNode = findFallbackNodeAfterFailedStart(listMovesOfGuest(state(), vmid), node, observed.config.attempts.guest);
   return fallbackNode !== undefined && getNodeOrThrow(cluster, fallbackNode).online ? fallbackNode : undefined;
 }
 
@@ -107,7 +107,7 @@ function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly Gues
  * @param maxAttempts How often moving back may fail before it is given up.
  * @returns `undefined` if the guest is already on that node or cannot get there.
  */
-export function findFallbackNode(moves: readonly GuestMove[], node: string, maxAttempts: number): string | undefined {
+export function findFallbackNodeAfterFailedStart(moves: readonly GuestMove[], node: string, maxAttempts: number): string | undefined {
   const operations = listOperationsSinceDeparture(moves);
   const sourceNode = operations[0]?.from;
   if (sourceNode === undefined || sourceNode === node || listFailedRemoteStarts(operations).every(({ from }) => from !== node))

@@ -1,10 +1,10 @@
 /** Determines the result of a guest operation. The exit code of `qm` or `pct` is not trusted: the guest's node and status are queried. */
-import { runOrThrow } from '../../../clients/core/command.ts';
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import {
   classifyGuestCommandFailure,
   guestStartArgv,
   guestUnlockCommand,
-  failedBeforeReachingGuest,
+  didCommandFailBeforeTouchingGuest,
   type GuestStatusOnNode,
   type GuestCommandFailureKind,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
@@ -27,7 +27,7 @@ import {
   formatGuestLogHint,
   saveGuestOperationLog,
   getGuestOperationUnit,
-  checkMoveCancellation,
+  checkWhetherToCancelMove,
 } from './guest-operation.ts';
 
 export type GuestOperationResult =
@@ -63,7 +63,7 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   targetStatus?.catch(() => undefined);
   const state = await pollSystemdJob(shell, unit, context);
   if (state.kind === 'working') {
-    if ((await checkMoveCancellation(move, unit, context)) !== undefined) await stopUnit(shell, unit);
+    if ((await checkWhetherToCancelMove(move, unit, context)) !== undefined) await stopUnit(shell, unit);
     return { kind: 'working' };
   }
   if (state.kind === 'succeeded') onSuccess?.();
@@ -108,7 +108,7 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
 /** `qm` and `pct` stop waiting at their timeout, but the guest continues to shut down. */
 function mayStopLater({ how }: GuestMove, refusal: GuestCommandFailureKind | 'cancelled', log: string): boolean {
   if (how === 'restart-migration') return refusal === 'still-up';
-  return (how === 'shutdown' || how === 'halt') && !failedBeforeReachingGuest(log);
+  return (how === 'shutdown' || how === 'halt') && !didCommandFailBeforeTouchingGuest(log);
 }
 
 /**
@@ -241,6 +241,6 @@ async function removeStaleMigrationLock(
     .state()
     .warnings.some((warning) => warning.atMs >= move.startedAtMs && warning.subject === title && warning.what === what);
   if (!hasWarned) await context.record({ type: 'warned', subject: title, what, next: '' });
-  await runOrThrow(getHostShell(context, node), guestUnlockCommand(move));
+  await runCommandOrThrow(getHostShell(context, node), guestUnlockCommand(move));
   return { kind: 'here', status: current.status };
 }

@@ -6,7 +6,7 @@ import { CommandFailedError, UnparsableOutputError } from '../../../clients/core
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { needsTargetNode, isHaManagedGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, isHaManagedGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
@@ -36,7 +36,7 @@ export function hasPrefetchedPreconditions(node: string, context: RunContext): b
 }
 
 /** Creates an empty cache for the node's next drain, and discards any earlier one. */
-export function createPreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
+export function createMigrationPreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
   const preconditions: MigrationPreconditionCache = { context, answers: new Map() };
   getPrefetchedCaches(context).clear();
   getPrefetchedCaches(context).set(node, { atMs: context.runtime.ports.clock.elapsed(), preconditions });
@@ -47,7 +47,7 @@ export function createPreconditionCache(node: string, context: RunContext): Migr
  * Returns the preconditions that were prefetched for the node's drain, or an empty cache. They are handed out only once, so a restarted
  * drain queries Proxmox VE again.
  */
-export function takePreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
+export function takeMigrationPreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
   const cached = hasPrefetchedPreconditions(node, context) ? getPrefetchedCaches(context).get(node) : undefined;
   getPrefetchedCaches(context).clear();
   return cached?.preconditions ?? { context, answers: new Map() };
@@ -107,7 +107,7 @@ async function getPreconditions(
 ): Promise<MigrationPreconditions | 'unavailable' | 'not-now'> {
   const cached = answers.get(guest.vmid);
   if (cached !== undefined) return cached;
-  if (isHaManagedGuest(guest, cluster) || !needsTargetNode(chooseEvacuationMethod(guest, cluster, context.runtime.config)))
+  if (isHaManagedGuest(guest, cluster) || !evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, context.runtime.config)))
     return 'unavailable';
   const answer = supportsPreconditionQuery(guest, cluster) ? await queryPreconditions(guest, context) : 'unavailable';
   if (answer === 'unavailable') answers.set(guest.vmid, answer);

@@ -1,7 +1,7 @@
 /** Finds the guests that still have to leave a node, and decides the order in which guests stop and start. */
 import type { Config } from '../../../config/schema.ts';
-import { getDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
-import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
+import { getStorageDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
+import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -26,7 +26,7 @@ export function listGuestsBlockingDrain(
   const here = guests.filter(
     (guest) => guest.node === node && (mustLeaveBeforeReboot(guest, cluster, config) || !needsEvacuation(guest)) && !isSpared(guest),
   );
-  const consumers = sparesStopped === true ? [] : listRemoteConsumersToStop(getNodeOrThrow(cluster, node), cluster, config);
+  const consumers = sparesStopped === true ? [] : listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config);
   return filterRunningGuests([...here, ...consumers], context);
 }
 
@@ -115,7 +115,7 @@ export function mayStartGuestYet(guest: GuestFacts, others: readonly GuestFacts[
 
 /** A guest that serves storage starts before its consumers, whatever their `startup` order says. */
 function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], cluster: ClusterState): boolean {
-  const deeperBy = getDependencyDepth(second, all, cluster) - getDependencyDepth(first, all, cluster);
+  const deeperBy = getStorageDependencyDepth(second, all, cluster) - getStorageDependencyDepth(first, all, cluster);
   return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
 }
 

@@ -1,29 +1,29 @@
 /** Calculates the memory and storage that active and planned moves will use on their target nodes. */
 import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { PlannedMove } from '../../../model/plan/plan.ts';
+import type { PlannedGuestMigration } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { GuestMove, RunState } from '../../../engine/journal/run-state.ts';
 import { listMigrationTargets } from '../placement/targets.ts';
-import { getActiveMoves } from './guest-operation.ts';
+import { getActiveGuestMoves } from './guest-operation.ts';
 
 /** The key is a node name for memory, and `NODE/STORAGE` for storage. */
-export type BytesByTarget = Readonly<Record<string, number>>;
+export type ReservedBytesByTarget = Readonly<Record<string, number>>;
 
-function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): BytesByTarget {
+function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): ReservedBytesByTarget {
   const bytes: Record<string, number> = {};
   for (const [name, size] of parts) bytes[name] = (bytes[name] ?? 0) + size;
   return bytes;
 }
 
-export function addBytesByTarget(one: BytesByTarget, other: BytesByTarget): BytesByTarget {
+export function sumReservedBytesByTarget(one: ReservedBytesByTarget, other: ReservedBytesByTarget): ReservedBytesByTarget {
   return sumByTarget([...Object.entries(one), ...Object.entries(other)]);
 }
 
 /** Returns the memory that the node's HA guests will use on their actual or planned targets. The HA manager may not check memory itself. */
-export function getMemoryReservedForHaMoves(node: string, { guests, ha }: ClusterState, context: RunContext): BytesByTarget {
+export function getMemoryReservedForHaMoves(node: string, { guests, ha }: ClusterState, context: RunContext): ReservedBytesByTarget {
   if (!guests.known || !ha.known || ha.value.kind === 'unused') return {};
   const { services } = ha.value;
   return sumByTarget(
@@ -36,7 +36,7 @@ export function getMemoryReservedForHaMoves(node: string, { guests, ha }: Cluste
 }
 
 /** Returns the space that active moves need on their targets' local storages. Part of it may already be written. */
-export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): BytesByTarget {
+export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTarget {
   return sumByTarget(
     activeMoves.flatMap((move) => {
       const guest = findMovingGuest(move, cluster);
@@ -46,7 +46,7 @@ export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cl
   );
 }
 
-export function getMemoryReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): BytesByTarget {
+export function getMemoryReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTarget {
   return sumByTarget(
     activeMoves.flatMap((move) => {
       const guest = findMovingGuest(move, cluster);
@@ -74,12 +74,12 @@ export function findPlannedTargetNode(guest: GuestFacts, node: string, state: Pi
  *
  * @param hasFailed Tells whether a move of the guest has already failed during this drain.
  */
-export function listPendingCapacityMoves(
+export function listPendingMovesToFreeCapacity(
   node: string,
   guests: readonly GuestFacts[],
   state: Pick<RunState, 'plan'>,
   hasFailed: (vmid: number) => boolean,
-): readonly { readonly guest: GuestFacts; readonly move: PlannedMove }[] {
+): readonly { readonly guest: GuestFacts; readonly move: PlannedGuestMigration }[] {
   return listPlannedDrainMoves(node, state).flatMap((move) => {
     const guest = guests.find(({ vmid }) => vmid === move.vmid);
     const due = move.from !== node && guest?.node === move.from && !hasFailed(move.vmid);
@@ -87,7 +87,7 @@ export function listPendingCapacityMoves(
   });
 }
 
-function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): readonly PlannedMove[] {
+function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): readonly PlannedGuestMigration[] {
   return plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out ?? [];
 }
 
@@ -97,14 +97,19 @@ function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): 
  * If the node only runs its original guests, they always fit, however full it was before. But administrators tend to put new guests on an
  * empty node, so the usual memory check applies if other guests have appeared there.
  */
-export function listHomeCapacityObstacles(guest: GuestFacts, home: string, cluster: ClusterState, context: RunContext): readonly string[] {
+export function listReasonsGuestNoLongerFitsHome(
+  guest: GuestFacts,
+  home: string,
+  cluster: ClusterState,
+  context: RunContext,
+): readonly string[] {
   const guests = cluster.guests.known ? cluster.guests.value : [];
   const residents = getResidentVmids(home, context);
   if (!guests.some((other) => other.node === home && needsEvacuation(other) && !residents.has(other.vmid))) return [];
   const options = {
     olderTargets: 'allow',
     haMaintenance: 'allow',
-    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), cluster),
+    reservedBytes: getMemoryReservedForMoves(getActiveGuestMoves(context), cluster),
   } as const;
   return listMigrationTargets(guest, cluster, context.runtime.config, options).find((place) => place.node === home)?.obstacles ?? [];
 }

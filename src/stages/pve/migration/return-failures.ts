@@ -11,7 +11,7 @@ import type { GuestMoveRecord } from './guest-records.ts';
  * `at-once` and `later` retry the operation. `start-here` starts the stopped guest on its current node. `stays` leaves the guest as it is
  * and reports it. `lost` means that the guest stopped during its move and does not start again.
  */
-export type ReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'stays' | 'lost';
+export type GuestReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'stays' | 'lost';
 
 /**
  * Once the configured attempts are used up, a failed start is retried this many more times, once a minute. The guest's disks may be on a
@@ -24,7 +24,7 @@ const maxDelayedStartAttempts = 5;
  */
 const sshRefusedPattern = /^(ssh: |Host key verification failed|Can't connect to destination address)/;
 
-export interface ReturnFailure {
+export interface GuestReturnFailure {
   readonly how: GuestOperation;
   /** False if `qm` or `pct` never ran, for example because SSH was refused. The guest is unaffected in that case. */
   readonly begun: boolean;
@@ -36,7 +36,10 @@ export interface ReturnFailure {
 }
 
 /** @param maxAttempts The value of `attempts.guest` in the configuration. */
-export function decideAfterReturnFailure({ how, begun, why, failures, wasMoved }: ReturnFailure, maxAttempts: number): ReturnFailureAction {
+export function chooseActionAfterFailedGuestReturn(
+  { how, begun, why, failures, wasMoved }: GuestReturnFailure,
+  maxAttempts: number,
+): GuestReturnFailureAction {
   const isLast = failures >= maxAttempts;
   switch (how) {
     case 'start':

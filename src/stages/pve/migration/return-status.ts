@@ -72,7 +72,7 @@ async function listTaskTypesSince(vmid: number, sinceMs: number, context: RunCon
 }
 
 function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFacts, context: RunContext): number | undefined {
-  if (!mayHaveRequestedShutdown(change)) return undefined;
+  if (!mayInvolveGuestShutdown(change)) return undefined;
   if (change.askedAtMs !== undefined) return change.askedAtMs;
   // A moved guest is only ever shut down in order to move it home.
   if (change.kind === 'guest-moved') return findTimedOutShutdownStartMs(guest, change, context);
@@ -86,7 +86,7 @@ function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFac
   return Math.max(last.startedAtMs, (last.endedAtMs ?? 0) - shutdownGracePeriodMs);
 }
 
-export function mayHaveRequestedShutdown(
+export function mayInvolveGuestShutdown(
   change: TemporaryGuestChange,
 ): change is Extract<TemporaryGuestChange, { readonly askedAtMs?: number }> {
   return change.kind === 'guest-stopped' || change.kind === 'guest-moved';
@@ -184,7 +184,7 @@ export async function checkGuestRestartedSinceShutdown(
   if (askedAtMs === undefined) return false;
   const tasks = await listTaskTypesSince(guest.vmid, askedAtMs, context);
   if (!tasks.includes(guest.kind === 'qemu' ? 'qmstart' : 'vzstart')) return false;
-  if (mayHaveRequestedShutdown(change) && change.askedAtMs !== undefined) {
+  if (mayInvolveGuestShutdown(change) && change.askedAtMs !== undefined) {
     const { askedAtMs: _over, ...now } = change;
     await context.record({ type: 'loan.taken', loan: now });
   }
@@ -195,7 +195,7 @@ export async function checkGuestRestartedSinceShutdown(
  * Returns whether an earlier attempt in this run stopped the guest, failed to move it home or to start it there, and restarted it on its
  * current node. Another attempt would only cause more downtime.
  */
-export function wasRestartedByFailedReturn({ vmid, node }: GuestFacts, beganAtMs: number, context: RunContext): boolean {
+export function wasGuestRestartedByFailedMoveHome({ vmid, node }: GuestFacts, beganAtMs: number, context: RunContext): boolean {
   const { clock } = context.runtime.ports;
   const stepBeganMs = clock.now() - (clock.elapsed() - beganAtMs);
   const moves = context.state().guests.filter((move) => move.vmid === vmid && move.startedAtMs < stepBeganMs);
@@ -247,7 +247,7 @@ export function wasStrandedGuestReported(change: TemporaryGuestChange, step: Ret
 }
 
 function hasPendingShutdown(change: TemporaryGuestChange): boolean {
-  return mayHaveRequestedShutdown(change) && change.askedAtMs !== undefined;
+  return mayInvolveGuestShutdown(change) && change.askedAtMs !== undefined;
 }
 
 function formatStrandedState(change: TemporaryGuestChange): string {

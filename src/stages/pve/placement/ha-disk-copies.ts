@@ -5,7 +5,7 @@
 import {
   findDiskCopyObstacles,
   isEfiDisk,
-  isReplicated,
+  isGuestReplicated,
   listLocalDisks,
   findReplicaObstacles,
   listUnreplicatedDisks,
@@ -23,7 +23,7 @@ export interface HaDiskCopies {
 }
 
 export function predictHaDiskCopies(guest: GuestFacts, cluster: ClusterState, limits: DiskMigrationLimits): HaDiskCopies {
-  const lacking = isReplicated(guest)
+  const lacking = isGuestReplicated(guest)
     ? listHaTargetNodes(guest, cluster)
         .map((target) => ({ target, why: findReplicaObstacles(guest, target, cluster, limits) }))
         .filter(({ why }) => why.length > 0)

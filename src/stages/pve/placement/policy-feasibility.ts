@@ -3,7 +3,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from './ha-disk-copies.ts';
 import { findMigrationObstacles, type PlacementConfig } from './targets.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { chooseMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
 export function canEvacuateWithPolicy(
   policy: GuestPolicy,
@@ -11,7 +11,7 @@ export function canEvacuateWithPolicy(
   cluster: ClusterState,
   { limits }: Pick<PlacementConfig, 'limits'>,
 ): boolean {
-  const method = chooseMethodForPolicy(policy, guest, cluster);
+  const method = chooseEvacuationMethodForPolicy(policy, guest, cluster);
   switch (method) {
     case 'block':
       return false;
@@ -50,13 +50,13 @@ function hasMigrationTarget(
 }
 
 /** Returns the policies under which none of these guests blocks a run. A policy with the same effect as an earlier one is omitted. */
-export function listFeasiblePolicies<P extends GuestPolicy>(
+export function listFeasibleGuestPolicies<P extends GuestPolicy>(
   policies: readonly P[],
   guests: readonly GuestFacts[],
   cluster: ClusterState,
   config: Pick<PlacementConfig, 'limits'>,
 ): readonly P[] {
   const working = policies.filter((policy) => guests.every((guest) => canEvacuateWithPolicy(policy, guest, cluster, config)));
-  const methods = working.map((policy) => guests.map((guest) => chooseMethodForPolicy(policy, guest, cluster)).join());
+  const methods = working.map((policy) => guests.map((guest) => chooseEvacuationMethodForPolicy(policy, guest, cluster)).join());
   return working.filter((_, index) => methods.indexOf(methods[index] ?? '') === index);
 }

@@ -3,9 +3,9 @@ import { formatBytes, gib } from '../../../model/text/format.ts';
 import {
   isFullyReplicated,
   isEfiDisk,
-  isReplicated,
+  isGuestReplicated,
   listUnreplicatedDisks,
-  defaultDiskLimits,
+  defaultDiskMigrationLimits,
   type DiskMigrationLimits,
 } from '../../../model/guests/disks.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -75,7 +75,7 @@ function listDiskObjections(
   method: EvacuationMethod,
   { localDisks }: MigrationPreconditions,
   cluster: ClusterState,
-  { copied_disks_gib: limit = defaultDiskLimits.copied_disks_gib }: DiskMigrationLimits,
+  { copied_disks_gib: limit = defaultDiskMigrationLimits.copied_disks_gib }: DiskMigrationLimits,
 ): readonly string[] {
   const images = localDisks.filter(({ use }) => use === 'image').map(({ volume }) => `the image ${volume} is on local storage`);
   const disks = localDisks.filter(({ use }) => use === 'disk');
@@ -87,7 +87,8 @@ function listDiskObjections(
   }
   // A running VM migrates to its replica, so only the disks that are not replicated are copied.
   const unreplicated = new Set(listUnreplicatedDisks(guest, cluster).map(({ volume }) => volume));
-  const copied = isLiveMigration(method, guest) && isReplicated(guest) ? disks.filter(({ volume }) => unreplicated.has(volume)) : disks;
+  const copied =
+    isLiveMigration(method, guest) && isGuestReplicated(guest) ? disks.filter(({ volume }) => unreplicated.has(volume)) : disks;
   const bytes = copied.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0);
   return bytes <= limit * gib ? images : [...images, `its local disks total ${formatBytes(bytes)}, and the copy limit is ${limit} GiB`];
 }

@@ -119,7 +119,7 @@ export interface UnplaceableGuest {
   readonly lacksDiskSpace?: true;
 }
 
-export interface GuestPlacement {
+export interface GuestPlacementResult {
   readonly placed: readonly { readonly vmid: number; readonly node: string }[];
   /** No node can accept these guests, for reasons other than memory. */
   readonly unplaceable: readonly UnplaceableGuest[];
@@ -140,7 +140,7 @@ export function placeGuests(
   cluster: ClusterState,
   config: PlacementConfig,
   options: PlacementOptions = {},
-): GuestPlacement {
+): GuestPlacementResult {
   const nodes = cluster.nodes.map((node) => node.name).filter((name) => options.exclude?.includes(name) !== true);
   const capacities = nodes.map((node) => ({ node, capacityBytes: getUnreservedCapacity(node, cluster, config, options) }));
   const bins = capacities.flatMap(({ node, capacityBytes }): PackingBin[] =>

@@ -7,7 +7,7 @@ import { formatGuestTitle, getRequiredMemoryBytes, getHaServiceId, type GuestFac
 import { isBasicHaScheduler, isDynamicHaScheduler } from '../clients/ha-scheduler.ts';
 import { hasHaFailback, getHaNodePriorities, listHaServicesOnNode } from '../../../model/guests/ha-rules.ts';
 import { simulateGreedyMoves, findFailoverShortages } from '../placement/solver/bounds.ts';
-import type { PlacementMove, PlacementGuest, PlacementProblem, PlacementRule } from '../placement/solver/problem.ts';
+import type { PlacementMove, PlacementGuest, PlacementProblem, PlacementAffinityRule } from '../placement/solver/problem.ts';
 import { solvePlacement, type PlacementSolution } from '../placement/solver/solve.ts';
 import {
   findCompatibilityObstacles,
@@ -15,12 +15,12 @@ import {
   findTargetNodeObstacles,
 } from '../../../model/guests/migration-obstacles.ts';
 import { getMemoryCapacity, getMigrationOptions } from '../placement/targets.ts';
-import type { PlannedMove, MigrationPlanSummary, NodePlan } from '../../../model/plan/plan.ts';
+import type { PlannedGuestMigration, MigrationPlanSummary, NodePlan } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   canMoveToFreeCapacity,
-  needsTargetNode,
+  evacuationNeedsTargetNode,
   chooseEvacuationMethod,
   type EvacuationMethod,
 } from '../../../model/guests/evacuation-method.ts';
@@ -28,14 +28,14 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { findNodeSkipReason } from './plan.ts';
 
 /** Holds the solver's input and output, along with the guests that its indexes refer to. */
-export interface MoveSearchResult {
+export interface GuestMoveSearchResult {
   readonly problem: PlacementProblem;
   readonly guests: readonly GuestFacts[];
   readonly solution: PlacementSolution;
 }
 
 // The checks and the planner need the same search, which is the most expensive part of both. The cache never changes a result.
-const searchCache = new WeakMap<ClusterState, Map<string, MoveSearchResult>>();
+const searchCache = new WeakMap<ClusterState, Map<string, GuestMoveSearchResult>>();
 
 /**
  * Searches for the moves that drain the given nodes one after another.
@@ -50,8 +50,8 @@ export function searchGuestMoves(
   cluster: ClusterState,
   config: Config,
   otherNodes: readonly string[] = [],
-): MoveSearchResult {
-  const cache = searchCache.get(cluster) ?? new Map<string, MoveSearchResult>();
+): GuestMoveSearchResult {
+  const cache = searchCache.get(cluster) ?? new Map<string, GuestMoveSearchResult>();
   searchCache.set(cluster, cache);
   const key = JSON.stringify([leaving, otherNodes, upgradingQemu, config.guests, config.return_guests, config.limits]);
   const cached = cache.get(key);
@@ -66,7 +66,7 @@ export function searchGuestMoves(
 export function isMigratedOnDrain(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
   if (guest.template || !guest.memoryBytes.known || guest.ha?.requested === 'stopped') return false;
   return (
-    needsTargetNode(chooseEvacuationMethod(guest, cluster, config)) &&
+    evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)) &&
     findReasonsGuestCannotMove(guest, cluster, getMigrationOptions(guest, cluster, config)).length === 0
   );
 }
@@ -183,7 +183,7 @@ function getReportedMemory({ nodes }: ClusterState): Pick<PlacementProblem, 'rep
 function getAffinityRules(guests: readonly GuestFacts[], { ha }: ClusterState): Pick<PlacementProblem, 'rules'> {
   const haRules = ha.known && ha.value.kind === 'used' && ha.value.rules?.known === true ? ha.value.rules.value : [];
   const indexBySid = new Map(guests.flatMap((guest, index) => (guest.ha === undefined ? [] : [[getHaServiceId(guest), index] as const])));
-  const rules = haRules.flatMap((rule): readonly PlacementRule[] => {
+  const rules = haRules.flatMap((rule): readonly PlacementAffinityRule[] => {
     if (rule.kind !== 'resource-affinity') return [];
     const members = rule.services.flatMap((sid) => indexBySid.get(sid) ?? []);
     return members.length < 2 ? [] : [{ kind: rule.affinity === 'positive' ? 'together' : 'apart', guests: members }];
@@ -192,7 +192,11 @@ function getAffinityRules(guests: readonly GuestFacts[], { ha }: ClusterState): 
 }
 
 /** @returns `undefined` if no node will be drained or the node is standalone. */
-export function searchMovesForNodePlans(tracks: readonly NodePlan[], cluster: ClusterState, config: Config): MoveSearchResult | undefined {
+export function searchMovesForNodePlans(
+  tracks: readonly NodePlan[],
+  cluster: ClusterState,
+  config: Config,
+): GuestMoveSearchResult | undefined {
   const drained = tracks.filter((track) => track.drained || track.rebootReasons.length > 0);
   if (cluster.membership.kind === 'lone' || drained.length === 0) return undefined;
   const leaving = drained.map((track) => track.node);
@@ -218,7 +222,7 @@ export function addGuestMovesToPlans(
   const moves = summarizeMoves({ problem, guests, solution });
   if (solution.kind !== 'planned') return { tracks, moves };
   const name = (node: number) => problem.nodes[node]?.name ?? '';
-  const toPlannedMoves = (moves: readonly PlacementMove[]): readonly PlannedMove[] =>
+  const toPlannedMoves = (moves: readonly PlacementMove[]): readonly PlannedGuestMigration[] =>
     moves.map(({ guest, from, to }) => ({
       vmid: guests[guest]?.vmid ?? 0,
       title: formatGuestTitle(guests[guest] ?? placeholderGuest),
@@ -242,7 +246,7 @@ export function addGuestMovesToPlans(
   return { tracks: ordered, moves };
 }
 
-function summarizeMoves({ problem, guests, solution }: MoveSearchResult): MigrationPlanSummary {
+function summarizeMoves({ problem, guests, solution }: GuestMoveSearchResult): MigrationPlanSummary {
   const name = (node: number) => problem.nodes[node]?.name ?? '';
   const greedy = simulateGreedyMoves(
     problem,

@@ -3,7 +3,7 @@
  * the upgrade only if one of its packages would cut their network.
  */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -39,7 +39,7 @@ export function listGuestsToShutDown(node: string, cluster: ClusterState, config
         (needsEvacuation(guest) || (mayAutostart && startsWithNode(guest))) &&
         isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
     ),
-    ...listRemoteConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
+    ...listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
   ];
 }
 

@@ -1,12 +1,12 @@
 /** Plans the steps of one node's turn, before and after its upgrade, and the steps to repeat when a paused run resumes. */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import type { KernelTrial, HostFacts } from '../../../model/cluster/node.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listFastRebootRefusals, fastRebootLabels, buildNodeStepId, type NodeBaseline, type Step } from '../../../model/plan/step.ts';
+import { listFastRebootRefusals, fastRebootLabels, buildNodeStepId, type NodeHealthBaseline, type Step } from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { chooseRebootMethod } from './reboot-method.ts';
 import { forecastKernelTrial } from './kernel-trial.ts';
@@ -58,7 +58,7 @@ export function planStepsAfterUpgrade(
   rebootReasons: readonly string[],
   emptied: 'no' | 'yes' | 'and-used-again',
   config: Config,
-  baseline?: NodeBaseline,
+  baseline?: NodeHealthBaseline,
   pendingPackages: PackageSet = emptyPackageSet,
 ): readonly Step[] {
   const reboots = rebootReasons.length > 0;
@@ -133,7 +133,7 @@ function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_ke
 /** Clean-up comes last, so that no temporary change is still in place if it fails. A reboot-only run never removes packages. */
 function planCleanUp(
   name: string,
-  { kernel: before }: NodeBaseline,
+  { kernel: before }: NodeHealthBaseline,
   cluster: ClusterState,
   { clean_up: what, upgrade, unattended_upgrades: unattendedSetting }: Config,
 ): readonly Step[] {
@@ -158,7 +158,7 @@ function hasOldKernels({ kernel }: HostFacts): boolean {
  *
  * @param isShutdownPending Whether guests that will be shut down for the reboot may still be running.
  */
-export function planStepsToRepeat(
+export function planStepsToRepeatOnResume(
   name: string,
   cluster: ClusterState,
   config: Config,
@@ -187,7 +187,7 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
   if (remaining.length > 0) return 'guests are running on it again';
-  if (!isShutdownPending && listRemoteConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
+  if (!isShutdownPending && listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests use its storage again';
   const { uptimeS, services } = getHostFacts(cluster, name);
   const starts = !uptimeS.known || !services.known || isAutostartingGuests(uptimeS.value, services.value);

@@ -9,14 +9,19 @@ import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import {
-  nothingPendingReason,
+  noUpdatesSkipReason,
   type GuestEvacuation,
   type SkippedMachine,
   type Plan,
   type SkipReason,
   type NodePlan,
 } from '../../../model/plan/plan.ts';
-import { needsTargetNode, isShutdownMethod, methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import {
+  evacuationNeedsTargetNode,
+  isShutdownMethod,
+  evacuationRestartsGuest,
+  chooseEvacuationMethod,
+} from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
@@ -73,7 +78,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
     return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };
   const set = facts.pending.value;
   const rebootReasons = listPlannedRebootReasons(facts, set, config);
-  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: nothingPendingReason };
+  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: noUpdatesSkipReason };
   const rebootBlocker = rebootReasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
   if (isEmptyPackageSet(set) && !reboots)
@@ -126,7 +131,7 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
     vmid,
     title: formatGuestTitle(guest),
     way: method,
-    ...(needsTargetNode(method) && methodRestartsGuest(method, kind) ? { restarts: true } : {}),
+    ...(evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, kind) ? { restarts: true } : {}),
     ...(memoryBytes.known ? { memoryBytes: memoryBytes.value } : {}),
   };
 }
@@ -137,7 +142,7 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
  */
 function sortNodePlans(tracks: readonly NodePlan[], ownNode: string): readonly NodePlan[] {
   const sumMigratedBytes = (track: NodePlan) =>
-    track.guests.reduce((sum, guest) => sum + (needsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);
+    track.guests.reduce((sum, guest) => sum + (evacuationNeedsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);
   const localNodeLast = (track: NodePlan) => (track.node === ownNode ? 1 : 0);
   return [...tracks].sort(
     (a, b) => localNodeLast(a) - localNodeLast(b) || sumMigratedBytes(a) - sumMigratedBytes(b) || compareNames(a.node, b.node),

@@ -9,7 +9,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { RebootStep } from '../../../model/plan/step.ts';
 import { getHostFacts, listNodeOsds, getConfiguredRebootMethod } from '../discovery/node-selectors.ts';
 import { getQuickBootHistoryPath } from '../discovery/quick-boot-history.ts';
-import { isUpdateInEffect } from '../clients/boot/needrestart.ts';
+import { isUpdateActiveWithoutReboot } from '../clients/boot/needrestart.ts';
 import { predictRebootReasons, findNewKernel } from './reboot-reasons.ts';
 
 export type RebootMethodChoice = Pick<RebootStep, 'by' | 'insteadOf'>;
@@ -42,7 +42,7 @@ export function findSoftRebootBlocker(name: string, cluster: ClusterState, pendi
     facts,
     newKernel: findNewKernel(facts, pendingPackages),
     duePackages: mapQueryResult(facts.changedSinceBoot ?? knownValue([]), (changed) => [
-      ...new Set([...changed.filter((packageName) => !isUpdateInEffect(packageName, facts)), ...updated]),
+      ...new Set([...changed.filter((packageName) => !isUpdateActiveWithoutReboot(packageName, facts)), ...updated]),
     ]),
     cephOsds: mapQueryResult(cluster.ceph, () => listNodeOsds(cluster, name)),
   });
@@ -70,7 +70,9 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
     return 'it boots with GRUB from EFI partitions that each have their own menu';
   const changed =
-    changedSinceBoot?.known === true ? changedSinceBoot.value.filter((packageName) => !isUpdateInEffect(packageName, facts)) : [];
+    changedSinceBoot?.known === true
+      ? changedSinceBoot.value.filter((packageName) => !isUpdateActiveWithoutReboot(packageName, facts))
+      : [];
   const firmwarePackage = [...pendingPackages.changes.map((change) => stripArchitecture(change.name)), ...changed].find((packageName) =>
     firmwarePackagePattern.test(packageName),
   );

@@ -1,5 +1,5 @@
 /** Lists the reasons why a node must reboot, either predicted from its pending packages or derived from its current state. */
-import { isUpdateInEffect, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
+import { isUpdateActiveWithoutReboot, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -64,7 +64,7 @@ function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[]
   return [
     ...(rebootRequired.known && rebootRequired.value.length > 0 ? [describeRebootFlag(rebootRequired.value)] : []),
     ...changed
-      .filter((name) => !omitted.includes(name) && !isUpdateInEffect(name, facts))
+      .filter((name) => !omitted.includes(name) && !isUpdateActiveWithoutReboot(name, facts))
       .map((name) => `${name} was installed after the last boot`),
     ...listStaleLibraryReasons(facts),
   ];
@@ -81,7 +81,7 @@ export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: Packa
   const { changedSinceBoot } = facts;
   const changedNames = changedSinceBoot?.known === true ? new Set(changedSinceBoot.value) : undefined;
   const changes = installed.changes.filter(
-    ({ name }) => (changedNames?.has(stripArchitecture(name)) ?? true) && !isUpdateInEffect(stripArchitecture(name), facts),
+    ({ name }) => (changedNames?.has(stripArchitecture(name)) ?? true) && !isUpdateActiveWithoutReboot(stripArchitecture(name), facts),
   );
   // `names` is omitted from the second list, because the third one reports those packages with their versions.
   return [

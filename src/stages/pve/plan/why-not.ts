@@ -5,14 +5,14 @@ import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../mod
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getGuestPolicy, needsTargetNode, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { getGuestPolicy, evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatBytes, gib } from '../../../model/text/format.ts';
 import type { PlacementProblem } from '../placement/solver/problem.ts';
 import { solvePlacement } from '../placement/solver/solve.ts';
 import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 
-export interface WhyNotReason {
+export interface NotPatchedOrMovedReason {
   /** The node or guest that the reason is about. */
   readonly subject: string;
   readonly why: string;
@@ -20,7 +20,7 @@ export interface WhyNotReason {
   readonly lift: string;
 }
 
-export interface CheckedPlan {
+export interface PlanWithFindings {
   readonly snapshot: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
@@ -30,7 +30,11 @@ export interface CheckedPlan {
  * @param target A node name, VMID or guest name, or `undefined` for everything.
  * @returns `undefined` if there is no such node or guest.
  */
-export function explainWhyNot(target: string | undefined, checked: CheckedPlan, config: Config): readonly WhyNotReason[] | undefined {
+export function explainWhyNotPatchedOrMoved(
+  target: string | undefined,
+  checked: PlanWithFindings,
+  config: Config,
+): readonly NotPatchedOrMovedReason[] | undefined {
   const { snapshot: cluster } = checked;
   if (target === undefined)
     return [
@@ -43,7 +47,7 @@ export function explainWhyNot(target: string | undefined, checked: CheckedPlan, 
   return guest === undefined ? undefined : explainGuest(guest, checked, config);
 }
 
-function explainNode(node: string, checked: CheckedPlan, config: Config): readonly WhyNotReason[] {
+function explainNode(node: string, checked: PlanWithFindings, config: Config): readonly NotPatchedOrMovedReason[] {
   const { snapshot: cluster, findings, plan } = checked;
   const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
@@ -53,7 +57,7 @@ function explainNode(node: string, checked: CheckedPlan, config: Config): readon
   ];
 }
 
-function explainGuest(guest: GuestFacts, checked: CheckedPlan, config: Config): readonly WhyNotReason[] {
+function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Config): readonly NotPatchedOrMovedReason[] {
   const { findings, plan } = checked;
   const title = formatGuestTitle(guest);
   const guestBlockers = findings
@@ -73,21 +77,21 @@ function explainWhyGuestStays(
   guest: GuestFacts,
   title: string,
   hasTurn: boolean,
-  { snapshot: cluster, plan }: CheckedPlan,
+  { snapshot: cluster, plan }: PlanWithFindings,
   config: Config,
-): readonly WhyNotReason[] {
+): readonly NotPatchedOrMovedReason[] {
   if (!needsEvacuation(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
   if (!hasTurn) {
     const left = plan.left.find(({ subject }) => subject === guest.node);
     return [{ subject: title, why: `it stays, because ${guest.node} is skipped: ${left?.why ?? 'it is not planned'}`, lift: '' }];
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
-  if (!needsTargetNode(method))
+  if (!evacuationNeedsTargetNode(method))
     return [{ subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, lift: `guests.by_vmid.${guest.vmid}: migrate` }];
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
   return cluster.nodes
     .filter((node) => node.name !== guest.node)
-    .flatMap((node): readonly WhyNotReason[] => {
+    .flatMap((node): readonly NotPatchedOrMovedReason[] => {
       const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
       return targetObstacles.length === 0
         ? []
@@ -95,13 +99,13 @@ function explainWhyGuestStays(
     });
 }
 
-function explainFinding(finding: Finding, { plan, snapshot: cluster }: CheckedPlan, config: Config): WhyNotReason {
+function explainFinding(finding: Finding, { plan, snapshot: cluster }: PlanWithFindings, config: Config): NotPatchedOrMovedReason {
   const fixes = finding.check === 'memory' ? suggestMemoryFixes(plan, cluster, config) : [];
   const seen = finding.seen === '' ? '' : ` (${finding.seen})`;
   return { subject: finding.subject, why: `${finding.what}${seen}`, lift: fixes.length === 0 ? finding.next : fixes.join(', or ') };
 }
 
-function explainSkippedNodes({ left }: Plan): readonly WhyNotReason[] {
+function explainSkippedNodes({ left }: Plan): readonly NotPatchedOrMovedReason[] {
   return left.map(({ subject, why, lift = '' }) => ({ subject, why, lift }));
 }
 

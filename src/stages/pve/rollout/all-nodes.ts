@@ -15,8 +15,8 @@ import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
 import { toPauseReason, getPauseTraits, PauseError } from '../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
-import { waitForRecoveryGate } from '../../../engine/safety/recovery-gate.ts';
-import { planBalancerOffSteps, planBalancerOnSteps, planPackageDownloadSteps, planAptRefreshSteps, runWave } from './waves.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
+import { planBalancerOffSteps, planBalancerOnSteps, planPackageDownloadSteps, planAptRefreshSteps, runParallelStepWave } from './waves.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -31,7 +31,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
   const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
   const steps = () => (approved === undefined || replan ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
-  await runWave('refresh', steps, context, replan);
+  await runParallelStepWave('refresh', steps, context, replan);
   if (plan !== undefined) return context.getClusterState();
   // A run started by the systemd timer waits longer for the checks to pass, because a backup job may have started in the same minute.
   const longTimeoutMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
@@ -49,13 +49,13 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   const nodePlans = context.state().plan?.tracks ?? [];
   if (nodePlans.length === 0) return;
   // A pause restarts the balancers, so they are stopped again after a resume.
-  await runWave('balancer-off', () => planBalancerOffSteps(context.getClusterState(), config), context, wasPaused);
+  await runParallelStepWave('balancer-off', () => planBalancerOffSteps(context.getClusterState(), config), context, wasPaused);
   const [first] = nodePlans;
   const isNew = !context.state().waves.some(({ wave }) => wave === 'fetch');
   const prefetch = isNew && first !== undefined ? prefetchDrainPreconditions(first.node, context) : Promise.resolve();
   const needsNewPackages = wasPaused && shouldReplanWithNewPackages(context.state());
   const fetched = needsNewPackages ? replanRemainingNodes(await context.refreshClusterState(), context) : nodePlans;
-  await runWave('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
+  await runParallelStepWave('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
   for (const nodePlan of nodePlans) {
     await pauseBeforeNodeIfRequested(nodePlan.node, context);
     try {
@@ -68,9 +68,9 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await revertRemainingChanges(context);
   await waitForNodesOnline(context);
   const balancersOn = () => planBalancerOnSteps(context.state().loans);
-  await runWave('balancer-on', balancersOn, context);
+  await runParallelStepWave('balancer-on', balancersOn, context);
   // If the run paused while restarting the balancers, they were stopped again on resume (see above), so new steps are needed to start them.
-  if (balancersOn().length > 0) await runWave('balancer-on', balancersOn, context, true);
+  if (balancersOn().length > 0) await runParallelStepWave('balancer-on', balancersOn, context, true);
 }
 
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
@@ -111,7 +111,7 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   const { next } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, what: `giving up on ${node} for this run: ${what} (${seen})`, next });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().loans), context);
-  await waitForRecoveryGate(node, context);
+  await waitForRestartedGuestsOrPause(node, context);
   await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${what}`], givenUp: true });
   return true;
 }

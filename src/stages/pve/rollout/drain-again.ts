@@ -5,12 +5,12 @@
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Step, StepKind } from '../../../model/plan/step.ts';
-import { planStepsToRepeat } from '../plan/node-steps.ts';
+import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
 import { isGuestShutdownPending, skipShutdownInDrains, repeatGuestShutdown, findEarlyShutdownReason } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { freshStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
-import type { PlannedWave } from '../../../engine/journal/run-state.ts';
+import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
 /**
  * Repeats the drain before the node's upgrade. Does nothing if the upgrade is running or finished, or if the first drain is still in
@@ -20,11 +20,16 @@ import type { PlannedWave } from '../../../engine/journal/run-state.ts';
  *   administrator a chance to inspect the node.
  * @throws PauseError
  */
-export async function drainAgainBeforeUpgrade(node: string, before: PlannedWave, context: RunContext, afterPause: boolean): Promise<void> {
+export async function drainAgainBeforeUpgrade(
+  node: string,
+  before: PlannedStepGroup,
+  context: RunContext,
+  afterPause: boolean,
+): Promise<void> {
   const upgrade = findStepOfKind(before, 'upgrade');
   const drain = findStepOfKind(before, 'drain');
   if (upgrade === undefined || isStepDone(upgrade, context) || (drain !== undefined && !isStepDone(drain, context))) return;
-  const cluster = await waitForNodeFacts(node, context, freshStateMaxAgeMs);
+  const cluster = await waitForNodeFacts(node, context, freshClusterStateMaxAgeMs);
   if (listOwnUnits(node, cluster).some((unit) => unit.startsWith(upgradeUnitName(context.state().run)))) return;
   const booted = hasBootedSinceStepStart(upgrade, cluster, context);
   if (booted && !afterPause) return;
@@ -37,7 +42,7 @@ export async function drainAgainBeforeUpgrade(node: string, before: PlannedWave,
  *
  * @throws PauseError
  */
-export async function drainAgainBeforeReboot(node: string, after: PlannedWave, context: RunContext): Promise<void> {
+export async function drainAgainBeforeReboot(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
   const reboot = findStepOfKind(after, 'reboot');
   if (reboot === undefined || isStepDone(reboot, context)) return;
   const cluster = await waitForNodeFacts(node, context);
@@ -45,12 +50,12 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedWave, c
   await executeRepeatedSteps(node, planRepeatedDrain(node, cluster, after, context), context);
 }
 
-function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedWave, context: RunContext): readonly Step[] {
+function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {
   const { steps: known, loans } = context.state();
   const isSpared =
     isGuestShutdownPending(wave.steps, (step) => isStepDone(step, context)) ||
     sparesNewlyStartedGuests(findStepOfKind(wave, 'upgrade'), context);
-  const again = planStepsToRepeat(node, cluster, context.runtime.config, wave.steps, loans, isSpared);
+  const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, loans, isSpared);
   const last = findStepOfKind(wave, 'stop-guests');
   const steps = isSpared ? skipShutdownInDrains(again) : last === undefined ? again : repeatGuestShutdown(again, last);
   return steps.filter(({ id }) => known.get(id)?.status !== 'waiting');
@@ -86,7 +91,7 @@ function hasBootedSinceStepStart(step: Step, cluster: ClusterState, context: Run
   return bootId !== undefined && bootId !== getNodeBootId(cluster, step.node);
 }
 
-function findStepOfKind(wave: PlannedWave, kind: StepKind): Step | undefined {
+function findStepOfKind(wave: PlannedStepGroup, kind: StepKind): Step | undefined {
   return wave.steps.find((step) => step.kind === kind);
 }
 

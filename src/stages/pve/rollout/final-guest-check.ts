@@ -1,9 +1,9 @@
 /** Checks at the end of a run that each guest is where the plan expected it, explains any difference, and finds VMs on an outdated QEMU. */
-import { staleProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
+import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
 import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { DisplacedGuest, FinalGuestState } from '../../../model/guests/final-guest-state.ts';
+import type { DisplacedGuest, PostRunGuestCheck } from '../../../model/guests/final-guest-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
@@ -25,7 +25,7 @@ const maxAgeMs = 15_000;
  *
  * @returns `undefined` if the plan had no nodes to patch.
  */
-export async function verifyGuestsAfterRun(context: RunContext): Promise<FinalGuestState | undefined> {
+export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRunGuestCheck | undefined> {
   if ((context.state().plan?.tracks.length ?? 0) === 0) return undefined;
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
@@ -41,7 +41,7 @@ export async function verifyGuestsAfterRun(context: RunContext): Promise<FinalGu
   }
 }
 
-async function observeGuests(context: RunContext): Promise<FinalGuestState & { readonly starting: boolean }> {
+async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & { readonly starting: boolean }> {
   const { plan } = context.state();
   // Nodes of the plan are queried even if they were unreachable at the last observation.
   const nodes = context
@@ -75,7 +75,7 @@ async function observeGuests(context: RunContext): Promise<FinalGuestState & { r
   }
 }
 
-function listUnreachableNodes(results: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<FinalGuestState, 'silent'> {
+function listUnreachableNodes(results: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<PostRunGuestCheck, 'silent'> {
   const silent = results.flatMap(([node, vms]) => ('silent' in vms ? [{ node, why: vms.silent }] : []));
   return silent.length === 0 ? {} : { silent };
 }
@@ -91,7 +91,11 @@ type OutdatedQemuResult =
 async function readOutdatedQemuVms(node: string, context: RunContext): Promise<OutdatedQemuResult> {
   const { nodesDone, beganAtMs } = context.state();
   try {
-    const [stale, vms, upFor] = await runQueryList(getHostShell(context, node), [staleProcessesQuery, vmProcessesQuery, nodeUptimeQuery]);
+    const [stale, vms, upFor] = await runQueryList(getHostShell(context, node), [
+      replacedExecutableProcessesQuery,
+      vmProcessesQuery,
+      nodeUptimeQuery,
+    ]);
     const hasBooted =
       upFor.known &&
       context.runtime.ports.clock.now() - upFor.value.programsS * 1000 > (nodesDone.find((done) => done.node === node)?.atMs ?? beganAtMs);

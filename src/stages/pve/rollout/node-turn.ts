@@ -12,7 +12,7 @@ import {
   type PackageSet,
 } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { NodeBaseline, Step } from '../../../model/plan/step.ts';
+import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
 import { buildNodeBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsThroughUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, isGuestShutdownPending, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
@@ -21,7 +21,7 @@ import { decideReboot } from '../plan/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import {
-  freshStateMaxAgeMs,
+  freshClusterStateMaxAgeMs,
   mustCheckBeforePreparingReboot,
   mayBeMissingQuorumVotes,
   waitForNodeFacts,
@@ -30,11 +30,11 @@ import {
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade } from './drain-again.ts';
 import { listRestartedGuests } from './restarted-guests.ts';
-import { waitForRecoveryGate, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { waitForRestartedGuestsOrPause, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertTimeForNodeTurn, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
-import type { PlannedWave } from '../../../engine/journal/run-state.ts';
+import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
 /**
  * @param afterPause Whether the run was paused. A pause reverts temporary changes, so a node whose upgrade has not started is planned
@@ -67,9 +67,15 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // Some blockers, such as a running backup, must clear before the reboot is prepared. All others are checked by the reboot step.
   if (goesDown && mustCheckBeforePreparingReboot(node, context))
-    await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs, await getMaxWaitBeforeRebootMs(node, context));
+    await waitForNodeChecksToPass(
+      node,
+      context,
+      { reboots: true },
+      freshClusterStateMaxAgeMs,
+      await getMaxWaitBeforeRebootMs(node, context),
+    );
   for (const steps of groupConcurrentSteps(after.steps)) await executeStepsConcurrently(steps, context);
-  await waitForRecoveryGate(node, context);
+  await waitForRestartedGuestsOrPause(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({
     type: 'node.done',
@@ -102,7 +108,7 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
   return true;
 }
 
-async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedWave | 'nothing-to-do'> {
+async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
   await assertTimeForNodeTurn(node, context);
   const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
@@ -132,13 +138,13 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
 }
 
 /** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
-function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeBaseline): NodeBaseline {
+function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeHealthBaseline): NodeHealthBaseline {
   const { kernelErrors } = buildNodeBaseline(node, cluster);
   if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
   return { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
 }
 
-async function planRebootWave(node: string, before: PlannedWave, context: RunContext): Promise<PlannedWave> {
+async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   const cluster = await waitForNodeFacts(node, context);
   const { reasons, left } = decideReboot(node, cluster, context.runtime.config, getUpgradePackages(before));
   const wasEmptied = before.steps.some((step) => step.kind === 'drain');
@@ -168,7 +174,7 @@ async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: C
   await recordGuestBaselines(node, listRestartedGuests(node, cluster, context.state().plan, context.runtime.config), context);
 }
 
-async function recordWave(planned: PlannedWave, context: RunContext): Promise<PlannedWave> {
+async function recordWave(planned: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   await context.record({ type: 'steps.planned', ...planned });
   return planned;
 }
@@ -204,18 +210,18 @@ function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed:
   );
 }
 
-function getUpgradePackages(before: PlannedWave): PackageSet {
+function getUpgradePackages(before: PlannedStepGroup): PackageSet {
   const upgrade = before.steps.find((step) => step.kind === 'upgrade');
   return upgrade?.kind === 'upgrade' ? upgrade.set : { changes: [], removals: [], keptBack: [] };
 }
 
 /** Once its upgrade has started, a node's turn is continued to the end and never planned again. */
-function hasUpgradeStarted(before: PlannedWave, context: RunContext): boolean {
+function hasUpgradeStarted(before: PlannedStepGroup, context: RunContext): boolean {
   const { steps, waves } = context.state();
   const started = before.steps.some((step) => step.kind === 'upgrade' && steps.get(step.id)?.status !== 'waiting');
   return started || waves.some((wave) => wave.wave === before.wave.replace('before:', 'after:'));
 }
 
-function findWave(context: RunContext, wave: PlannedWave['wave']): PlannedWave | undefined {
+function findWave(context: RunContext, wave: PlannedStepGroup['wave']): PlannedStepGroup | undefined {
   return context.state().waves.find((planned) => planned.wave === wave);
 }

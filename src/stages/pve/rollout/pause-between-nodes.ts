@@ -5,7 +5,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseBetweenTurnsIfRequested } from '../../../engine/lifecycle/control-requests.ts';
-import type { FinishedTurn, RunState } from '../../../engine/journal/run-state.ts';
+import type { FinishedMachineTurn, RunState } from '../../../engine/journal/run-state.ts';
 
 /**
  * @param node The node that would be patched next.
@@ -30,7 +30,7 @@ function hasTurnStarted(node: string, { waves }: RunState): boolean {
 }
 
 /** Returns the first patched node if `after_first_node` requires a review of it. Any pause since that node's turn counts as the review. */
-export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedTurn | undefined {
+export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedMachineTurn | undefined {
   if (wanted === 'go-on') return undefined;
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
     return stage === undefined && givenUp !== true && (packages > 0 || rebooted);

@@ -2,12 +2,12 @@
  * Finds the guests that are restarted while a node is patched. The run waits for them to recover before it continues with the next node.
  */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
 /**
  * Also lists guests on other nodes that are restarted because they move to make room for this node's guests, or because this node serves
@@ -19,7 +19,7 @@ export function listRestartedGuests(node: string, cluster: ClusterState, plan: P
     (guest) => needsEvacuation(guest) && (guest.node === node || moved.has(guest.vmid)),
   );
   return [
-    ...affected.filter((guest) => methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)),
-    ...listRemoteConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
+    ...affected.filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)),
+    ...listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
   ];
 }

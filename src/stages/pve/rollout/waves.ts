@@ -1,6 +1,6 @@
 /** Plans and runs the waves of steps that run on several nodes in parallel, before the first node's turn and after the last. */
 import type { Config } from '../../../config/schema.ts';
-import type { RunWideWave } from '../../../model/run/event.ts';
+import type { RunWideStepGroupId } from '../../../model/run/event.ts';
 import { isHaRebalanceEnabled } from '../clients/ha-scheduler.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
@@ -17,7 +17,12 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
  *
  * @param replan Whether to plan the wave again even if the journal has it.
  */
-export async function runWave(name: RunWideWave, plan: () => readonly Step[], context: RunContext, replan = false): Promise<void> {
+export async function runParallelStepWave(
+  name: RunWideStepGroupId,
+  plan: () => readonly Step[],
+  context: RunContext,
+  replan = false,
+): Promise<void> {
   let steps = replan ? undefined : context.state().waves.find((planned) => planned.wave === name)?.steps;
   if (steps === undefined) {
     steps = plan();

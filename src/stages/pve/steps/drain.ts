@@ -10,14 +10,14 @@ import { createRequestedPause, CancelRequestedError, type ControlRequest } from 
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
-  hasIdleGuest,
-  createMoverState,
+  hasGuestWithoutActiveMove,
+  createGuestMoverState,
   canOperateOnGuest,
   moveGuests,
-  moverPollIntervalMs,
-  getFinalMoverResults,
-  type MoverStrategy,
-  type MoverRoundResult,
+  guestMoverPollIntervalMs,
+  getGuestMoverResultsByStep,
+  type GuestMoverStrategy,
+  type GuestMoverRoundResult,
   type MoveDispatchResult,
 } from '../migration/mover.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
@@ -25,9 +25,9 @@ import { isHaInUse } from '../discovery/node-selectors.ts';
 import {
   sortGuestsByMemoryDescending,
   assertGuestStartedOnTarget,
-  listReadyCapacityMoves,
+  listReadyMovesToFreeCapacity,
   continueOfflineMove,
-  tryStartCapacityMove,
+  tryStartMoveToFreeCapacity,
   tryEvacuateGuest,
   type DrainState,
 } from '../migration/drain-dispatch.ts';
@@ -35,15 +35,15 @@ import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure }
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest, haMaintenanceOnHandler } from './ha-maintenance.ts';
-import { freshStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
+import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import {
   prefetchMigrationPreconditions,
   hasPrefetchedPreconditions,
-  createPreconditionCache,
-  takePreconditionCache,
+  createMigrationPreconditionCache,
+  takeMigrationPreconditionCache,
 } from '../migration/precondition-cache.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { getActiveMoves } from '../migration/guest-operation.ts';
+import { getActiveGuestMoves } from '../migration/guest-operation.ts';
 import {
   assertNoHaGuestInErrorState,
   assertNoGuestAbandonedByHa,
@@ -65,7 +65,7 @@ import {
   formatRemainingGuests,
   mayEvacuateGuestYet,
 } from '../migration/remaining-guests.ts';
-import { listPendingCapacityMoves } from '../migration/reserved-capacity.ts';
+import { listPendingMovesToFreeCapacity } from '../migration/reserved-capacity.ts';
 
 /** A warning is logged if no guest has moved for this long. */
 const stallTimeoutMs = 5 * 60_000;
@@ -82,19 +82,19 @@ interface DrainStepState extends DrainState {
 export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
     // Discard the result of any earlier drain of this node by the same process.
-    getFinalMoverResults(context).delete(step.id);
+    getGuestMoverResultsByStep(context).delete(step.id);
     // The cached cluster state may be outdated after a resume.
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     const drain: DrainStepState = {
-      ...createMoverState(step, context),
+      ...createGuestMoverState(step, context),
 
       stall: { vmids: '', checkedAtMs: context.runtime.ports.clock.elapsed(), hasWarned: false },
-      preconditions: takePreconditionCache(step.node, context),
+      preconditions: takeMigrationPreconditionCache(step.node, context),
 
       hasWarnedOfPause: false,
       next: undefined,
     };
-    const strategy: MoverStrategy = {
+    const strategy: GuestMoverStrategy = {
       onArrived: (move, node) => handleDrainMoveSuccess(move, node, drain),
       onFailed: (move, result) => handleDrainMoveFailure(move, result, drain),
       finishEarly: async (activeMoves) => {
@@ -113,7 +113,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   },
   probe: async (step, _remembered, context) => {
     const { id, node } = step;
-    const finalResult = getFinalMoverResults(context).get(id);
+    const finalResult = getGuestMoverResultsByStep(context).get(id);
     if (finalResult !== undefined) return finalResult;
     const observed = await refreshClusterState(context);
     const { guests, snapshot: cluster } = observed;
@@ -123,13 +123,13 @@ export const drainHandler: StepHandler<DrainStep> = {
       pendingMaintenance ??
       (listGuestsStoppingWithNode(node, observed, context).length > 0 ? 'a guest will stop when its node reboots' : undefined) ??
       ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
-      (remaining.length > 0 || getActiveMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
+      (remaining.length > 0 || getActiveGuestMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
       describeActiveHaMoves(node, observed) ??
       (await detectStartingGuests(node, guests, context)) ??
       (await describePendingHaContainerStart(node, observed, context));
     return seen === undefined ? { yes: true, ...getHaGuestLocations(node, guests, context) } : { yes: false, seen, again: true };
   },
-  pollMs: moverPollIntervalMs,
+  pollMs: guestMoverPollIntervalMs,
   onTimeout: pauseOnTimeout(
     'drain.deadline',
     (node) => `timed out while moving guests off ${node}`,
@@ -143,11 +143,11 @@ export const drainHandler: StepHandler<DrainStep> = {
  */
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   run: async (step, remembered, context) => {
-    await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshStateMaxAgeMs);
+    await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshClusterStateMaxAgeMs);
     await drainHandler.run(toDrainStep(step), remembered, context);
   },
   probe: (step, remembered, context) => drainHandler.probe(toDrainStep(step), remembered, context),
-  pollMs: moverPollIntervalMs,
+  pollMs: guestMoverPollIntervalMs,
   onTimeout: (step, seen) => drainHandler.onTimeout(toDrainStep(step), seen),
 };
 
@@ -191,7 +191,7 @@ async function dispatchDrainMoves(
     if (starting !== undefined) return { done: false, seen: starting, waiting: [], hasIdleGuests: true, hasFreeSlot: true };
     // The node has rebooted, and the following steps need its current state.
     if (booted.has(node)) await context.refreshClusterState();
-    getFinalMoverResults(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
+    getGuestMoverResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
     return { done: true };
   }
   assertMaintenanceInTime(pendingMaintenance, cluster, drain);
@@ -210,8 +210,9 @@ async function dispatchDrainMoves(
   for (const { guest, phase } of stopped) await continueOfflineMove(guest, phase, cluster, drain);
   let freeSlots = countFreeMigrationSlots(node, activeMoves, cluster, context.runtime.config.limits) - stopped.length;
   // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
-  const capacityMoves = listReadyCapacityMoves(observed, activeMoves, drain);
-  for (const { guest, to } of capacityMoves) if (freeSlots > 0 && (await tryStartCapacityMove(guest, to, cluster, drain))) freeSlots--;
+  const capacityMoves = listReadyMovesToFreeCapacity(observed, activeMoves, drain);
+  for (const { guest, to } of capacityMoves)
+    if (freeSlots > 0 && (await tryStartMoveToFreeCapacity(guest, to, cluster, drain))) freeSlots--;
   const waitsForCapacity = capacityMoves.length > 0 || activeMoves.some((move) => move.from !== node && move.to !== node);
   const ready = waitsForCapacity ? [] : waiting.filter((guest) => mayEvacuateGuestYet(guest, remaining, cluster, context.runtime.config));
   for (const guest of sortGuestsByMemoryDescending(ready))
@@ -228,7 +229,7 @@ async function dispatchDrainMoves(
     done: false,
     seen,
     waiting: remaining,
-    hasIdleGuests: hasIdleGuest([...stopped.map(({ guest }) => guest), ...nonHaGuests], context),
+    hasIdleGuests: hasGuestWithoutActiveMove([...stopped.map(({ guest }) => guest), ...nonHaGuests], context),
     hasFreeSlot: freeSlots > 0,
   };
 }
@@ -243,7 +244,7 @@ async function finishMovesAndPause(
   request: ControlRequest,
   activeMoves: readonly GuestMove[],
   drain: DrainStepState,
-): Promise<MoverRoundResult> {
+): Promise<GuestMoverRoundResult> {
   const { step, context } = drain;
   const why = drain.pause?.reason.what ?? `asked to ${request}`;
   if (activeMoves.length > 0) {
@@ -391,13 +392,13 @@ function assertMaintenanceInTime(
 export async function prefetchDrainPreconditions(node: string, context: RunContext): Promise<void> {
   if (hasPrefetchedPreconditions(node, context)) return;
   const first = listNextGuestsToMove(node, () => false, context);
-  await prefetchMigrationPreconditions(first, context.getClusterState(), createPreconditionCache(node, context));
+  await prefetchMigrationPreconditions(first, context.getClusterState(), createMigrationPreconditionCache(node, context));
 }
 
 function listNextGuestsToMove(node: string, hasFailed: (vmid: number) => boolean, context: RunContext): readonly GuestFacts[] {
   const seen = context.getClusterState().guests;
   const guests = seen.known ? seen.value : [];
-  const capacityGuests = listPendingCapacityMoves(node, guests, context.state(), hasFailed).map(({ guest }) => guest);
+  const capacityGuests = listPendingMovesToFreeCapacity(node, guests, context.state(), hasFailed).map(({ guest }) => guest);
   return limitToPrefetchBatch(
     [...capacityGuests, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && needsEvacuation(guest)))],
     context,

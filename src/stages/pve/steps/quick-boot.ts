@@ -1,5 +1,5 @@
 /** Prepares and cancels quick boots (kexec), and tracks whether each node is eligible for them. */
-import { CommandFailedError, runOrThrow, UnparsableOutputError, type HostShell } from '../../../clients/core/command.ts';
+import { CommandFailedError, runCommandOrThrow, UnparsableOutputError, type HostShell } from '../../../clients/core/command.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { wrapToRunOutsideSandbox } from '../../../clients/linux/sandbox.ts';
@@ -14,7 +14,7 @@ import {
   readKernelCommandLine,
   isKexecLoadedQuery,
   buildKexecLoadCommand,
-  panicDelayQuery,
+  kernelPanicRebootDelayQuery,
   kexecUnloadCommand,
   wasBootedByKexecQuery,
 } from '../clients/boot/kexec.ts';
@@ -37,7 +37,11 @@ export async function loadKexecKernel(
   try {
     await runKexec(
       shell,
-      buildKexecLoadCommand(next, await readKernelCommandLine(shell, next, kernel.value.loader), await runQuery(shell, panicDelayQuery)),
+      buildKexecLoadCommand(
+        next,
+        await readKernelCommandLine(shell, next, kernel.value.loader),
+        await runQuery(shell, kernelPanicRebootDelayQuery),
+      ),
     );
   } catch (error) {
     if (!(error instanceof CommandFailedError || error instanceof UnparsableOutputError)) throw error;
@@ -68,7 +72,7 @@ export async function unloadKexecKernel(node: string, context: RunContext): Prom
 
 /** On the node that runs proxroll, the service's sandbox forbids the kexec system calls. */
 async function runKexec(shell: HostShell, command: ShellCommand): Promise<void> {
-  await runOrThrow(shell, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
+  await runCommandOrThrow(shell, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
 }
 
 /** Makes a node eligible for quick boots once it is healthy after a reboot, unless that reboot was a quick boot that failed. */

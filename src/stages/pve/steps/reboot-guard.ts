@@ -2,10 +2,10 @@
  * Sets timers on peer nodes that raise an alert if the node running proxroll does not come back from its reboot, and removes them after.
  */
 import { CommandFailedError } from '../../../clients/core/command.ts';
-import { writeGuardNotifications, startRebootGuard, removeGuardNotifications } from '../clients/reboot-guard.ts';
+import { writeRebootGuardNotifications, startRebootGuard, removeRebootGuardNotifications } from '../clients/reboot-guard.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { proxrollUnitsQuery, stopUnit } from '../../../clients/linux/systemd.ts';
-import { guardUnitName } from '../../../clients/linux/unit-names.ts';
+import { rebootGuardUnitName } from '../../../clients/linux/unit-names.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { DisarmRebootAlertStep, ArmRebootAlertStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -26,7 +26,7 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
       const messageFlag = messages === undefined ? {} : { told: true as const };
       await context.record({
         type: 'loan.taken',
-        loan: { kind: 'guard', node: peer, awaited: node, unit: guardUnitName(run), ...messageFlag },
+        loan: { kind: 'guard', node: peer, awaited: node, unit: rebootGuardUnitName(run), ...messageFlag },
       });
       if (messages !== undefined) await storeAlertMessages(peer, messages, context);
       await startRebootGuard(getHostShell(context, peer), {
@@ -87,7 +87,8 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
   await stopUnit(shell, `${change.unit}.timer`);
   // `told` means that notifications were stored on the peer, which matters if their receivers have since been removed from the
   // configuration. Old journals lack that flag, so the current configuration is checked too.
-  if (change.told === true || context.runtime.buildRebootAlert !== undefined) await removeGuardNotifications(shell, context.state().run);
+  if (change.told === true || context.runtime.buildRebootAlert !== undefined)
+    await removeRebootGuardNotifications(shell, context.state().run);
   await context.record({ type: 'loan.returned', loan: change });
 }
 
@@ -97,7 +98,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
  */
 async function storeAlertMessages(peer: string, messages: string, context: RunContext): Promise<void> {
   try {
-    await writeGuardNotifications(getHostShell(context, peer), context.state().run, messages);
+    await writeRebootGuardNotifications(getHostShell(context, peer), context.state().run, messages);
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
     await context.record({
@@ -114,5 +115,5 @@ function listGuards(context: RunContext): readonly GuardChange[] {
 }
 
 async function hasGuardTimer(peer: string, context: RunContext): Promise<boolean> {
-  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).includes(`${guardUnitName(context.state().run)}.timer`);
+  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).includes(`${rebootGuardUnitName(context.state().run)}.timer`);
 }

@@ -11,7 +11,7 @@ import { runQuery, runQueries } from '../../../clients/core/query.ts';
 import { runningProgramsQuery } from '../clients/boot/soft-reboot.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
-import { identifyGuest, identifyNode } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
@@ -25,8 +25,8 @@ import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
-import { freshStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
-import { SingleUseStepCache, maxCachedResultAgeMs } from '../../../engine/per-run-state.ts';
+import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
+import { SingleUseStepCache, maxStepCacheAgeMs } from '../../../engine/per-run-state.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildOldKernelPause, renewKernelTrial, findKernelTrial } from './kernel-trial.ts';
@@ -61,7 +61,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   dependencies: ({ node }, _before, context) => {
     const seen = context.getClusterState();
     const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
-    return readStorageDependencies([identifyNode(getNodeOrThrow(seen, node)), ...guests.map(identifyGuest)], context);
+    return readStorageDependencies([nodeToMachineIdentity(getNodeOrThrow(seen, node)), ...guests.map(guestToMachineIdentity)], context);
   },
   run: async (step, { bootId }, context) => {
     const { id, node, trial, by } = step;
@@ -78,7 +78,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const method = await prepareFastReboot(step, cluster, state.bootId, context);
     try {
       // An earlier request may have taken effect in the meantime, or someone may have started a guest that the reboot would stop.
-      if (!state.isQuiet || context.runtime.ports.clock.elapsed() - state.atMs > maxCachedResultAgeMs)
+      if (!state.isQuiet || context.runtime.ports.clock.elapsed() - state.atMs > maxStepCacheAgeMs)
         state = await readPreRebootState(node, context);
       if (hasRestarted(by, bootId, state.bootId)) return;
       assertMachineNotOnHold(node, state.hold, context);
@@ -251,7 +251,7 @@ async function mayOtherNodesBeMigrating(node: string, context: RunContext): Prom
  * @throws PauseError
  */
 async function assertSafeToReboot(node: string, context: RunContext): Promise<ClusterState> {
-  const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs);
+  const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, freshClusterStateMaxAgeMs);
   await assertQuorum(node, cluster, context);
   return cluster;
 }

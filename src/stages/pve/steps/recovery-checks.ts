@@ -6,12 +6,12 @@ import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.
 import type { QuorumStatus } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isUnrelatedStorageOutage } from '../../../gates/recovery.ts';
 import { formatClearHaErrorHint, formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import { maskNumbers } from '../clients/boot/kernel-log.ts';
+import { maskNumbersInKernelMessage } from '../clients/boot/kernel-log.ts';
 import { describeZfsPoolProblem, type ZfsHealth } from '../../../model/cluster/node.ts';
 import { mayBeServedByStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { CephFacts, HaFacts } from '../../../model/cluster/cluster-state.ts';
-import type { NodeBaseline } from '../../../model/plan/step.ts';
+import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
 export interface NodeHealthReadings {
   readonly services: QueryResult<Readonly<Record<string, string>>>;
@@ -34,7 +34,7 @@ export interface NodeHealthReadings {
  */
 export function listNodeRecoveryProblems(
   node: string,
-  before: NodeBaseline,
+  before: NodeHealthBaseline,
   now: NodeHealthReadings,
   isStandalone: boolean,
   hasStoppedGuests: boolean,
@@ -92,7 +92,7 @@ const guestStartTimeoutMs = 60_000;
 const defaultStartDelayS = 3;
 
 /** Returns whether pve-guests is one of the services that the node is missing, because it is still starting guests. */
-export function isAutostartRunning({ activeServices }: NodeBaseline, { services }: NodeHealthReadings): boolean {
+export function isGuestAutostartRunning({ activeServices }: NodeHealthBaseline, { services }: NodeHealthReadings): boolean {
   return activeServices.includes('pve-guests') && services.known && services.value['pve-guests'] === 'activating';
 }
 
@@ -123,9 +123,9 @@ function listPermanentLinks(links: readonly string[]): readonly string[] {
   return links.filter((name) => !guestBridges.some((one) => one.name === name || isVlanPort(name, one.tag)));
 }
 
-export function listNewKernelErrors({ kernelErrors }: NodeBaseline, errors: readonly string[]): readonly string[] {
+export function listNewKernelErrors({ kernelErrors }: NodeHealthBaseline, errors: readonly string[]): readonly string[] {
   // Numbers in kernel errors are masked so that they can be compared. Older releases stored the baseline without masking them.
-  const known = new Set(kernelErrors?.map(maskNumbers));
+  const known = new Set(kernelErrors?.map(maskNumbersInKernelMessage));
   return kernelErrors === undefined ? [] : errors.filter((line) => !known.has(line));
 }
 
@@ -141,7 +141,7 @@ export interface ClusterHealthReadings {
  */
 export function listClusterRecoveryProblems(
   node: string,
-  before: NodeBaseline,
+  before: NodeHealthBaseline,
   now: ClusterHealthReadings,
   pendingVmids: readonly number[],
   isStandalone: boolean,
@@ -163,7 +163,7 @@ export function listClusterRecoveryProblems(
 
 function listResourceProblems(
   node: string,
-  before: NodeBaseline,
+  before: NodeHealthBaseline,
   resources: ClusterResources,
   pendingVmids: readonly number[],
 ): readonly string[] {
@@ -184,13 +184,13 @@ function listResourceProblems(
 }
 
 /** Lists the storages that the node had before, and that are now missing through no fault of its own. */
-export function listUnrelatedOutages({ storages: before }: NodeBaseline, { storages }: ClusterResources): readonly string[] {
+export function listUnrelatedStorageOutages({ storages: before }: NodeHealthBaseline, { storages }: ClusterResources): readonly string[] {
   return before.filter((storage) => isUnrelatedStorageOutage(storage, storages));
 }
 
 export function listStoppedOnbootGuests(
   node: string,
-  { onBoot = [] }: NodeBaseline,
+  { onBoot = [] }: NodeHealthBaseline,
   { guests }: ClusterResources,
   pendingVmids: readonly number[],
 ): readonly { readonly vmid: number; readonly title: string }[] {

@@ -1,6 +1,6 @@
 /** Waits until a patched node is as healthy as before, both in its own view and in that of the cluster. */
 import { isDeepStrictEqual } from 'node:util';
-import { statusBroadcastQuery, type StatusBroadcast } from '../../../clients/proxmox/cluster/status-broadcast.ts';
+import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../clients/proxmox/cluster/status-broadcast.ts';
 import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
 import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
 import { clockSynchronisedQuery } from '../../../clients/linux/host.ts';
@@ -9,8 +9,8 @@ import { configuredInterfaceNamesQuery, corosyncLinksQuery, activeInterfaceNames
 import { pmxcfsWritableQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { resourceFileQueries, getResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
-import { failedUnitsQuery, nodeServicesQuery } from '../../../clients/linux/systemd.ts';
+import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { zpoolStatusQuery } from '../clients/zpool.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -21,20 +21,20 @@ import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { observeHa } from '../discovery/discover.ts';
-import { filterConfiguredLinks } from '../discovery/node-selectors.ts';
+import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
 import { updateQuickBootEligibility, findQuickBootRecoveryAdvice } from './quick-boot.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   listStoppedOnbootGuests,
   countResilveringPools,
-  listUnrelatedOutages,
+  listUnrelatedStorageOutages,
   listCephRecoveryProblems,
   listCephMonitorProblems,
   listHaRecoveryProblems,
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
   listNewKernelErrors,
-  isAutostartRunning,
+  isGuestAutostartRunning,
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
 } from './recovery-checks.ts';
@@ -121,7 +121,7 @@ function isBroadcastWaitOver({ id }: RejoinStep, context: RunContext): boolean {
 
 /** Holds the last broadcast and the last result for each step that is only waiting for the node's status broadcast. */
 const getBroadcastWaits = createPerRunState(
-  () => new Map<StepId, { readonly broadcast: QueryResult<StatusBroadcast>; readonly answer: StepProbeResult }>(),
+  () => new Map<StepId, { readonly broadcast: QueryResult<PvestatdClusterStatus>; readonly answer: StepProbeResult }>(),
 );
 
 /** Returns the previous result as long as no node has broadcast a new status, which saves all other queries. */
@@ -129,7 +129,7 @@ async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext):
   const before = getBroadcastWaits(context).get(step.id);
   getBroadcastWaits(context).delete(step.id);
   if (before?.broadcast.known !== true || isBroadcastWaitOver(step, context)) return undefined;
-  const { broadcast } = await runQueries(getLocalShell(context), { broadcast: statusBroadcastQuery });
+  const { broadcast } = await runQueries(getLocalShell(context), { broadcast: pvestatdStatusQuery });
   if (!isDeepStrictEqual(broadcast, before.broadcast)) return undefined;
   getBroadcastWaits(context).set(step.id, before);
   return before.answer;
@@ -145,7 +145,7 @@ interface NodeCheckResult {
 
 async function checkNode({ node, before }: RejoinStep, context: RunContext): Promise<NodeCheckResult> {
   const { kernelErrors, configuredLinks, ...now } = await runQueries(getHostShell(context, node), {
-    services: nodeServicesQuery,
+    services: pveServiceStatesQuery,
     failed: failedUnitsQuery,
     audit: dpkgAuditQuery,
     zfs: zpoolStatusQuery,
@@ -158,7 +158,7 @@ async function checkNode({ node, before }: RejoinStep, context: RunContext): Pro
     kernelErrors: kernelErrorsQuery,
   });
   // Interfaces may have new names after the boot, through name pinning or through pending changes from the Proxmox VE web interface.
-  const links = before.links === undefined ? {} : { links: filterConfiguredLinks(before.links, configuredLinks) };
+  const links = before.links === undefined ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
   const problems = listNodeRecoveryProblems(
     node,
     { ...before, ...links },
@@ -166,7 +166,7 @@ async function checkNode({ node, before }: RejoinStep, context: RunContext): Pro
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context).length > 0,
   );
-  const recovering = { healing: countResilveringPools(now.zfs), isStartingGuests: isAutostartRunning(before, now) };
+  const recovering = { healing: countResilveringPools(now.zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
   if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };
   return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };
@@ -183,7 +183,7 @@ function formatFirstErrors(errors: readonly string[]): string {
 interface ClusterCheckResult {
   /** No node can reach these storages any more, so this node is not to blame. */
   readonly unreachableStorages: readonly string[];
-  readonly broadcast: QueryResult<StatusBroadcast>;
+  readonly broadcast: QueryResult<PvestatdClusterStatus>;
   readonly problems: readonly string[];
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
@@ -195,11 +195,11 @@ interface ClusterCheckResult {
 const storageGraceMs = 60_000;
 
 async function checkClusterView({ id, node, before }: RejoinStep, context: RunContext): Promise<ClusterCheckResult> {
-  const files = await runQueries(getLocalShell(context), resourceFileQueries);
-  const now = { members: files.members, resources: await getResourcesWithApiFallback(getLocalShell(context), files) };
+  const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
+  const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
   const waiting = [...listVmidsAwaitingStart(context), ...context.state().acceptedDown];
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
-  const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedOutages(before, now.resources.value) : [];
+  const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedStorageOutages(before, now.resources.value) : [];
   const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
   return {
     unreachableStorages,

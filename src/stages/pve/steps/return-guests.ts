@@ -10,25 +10,25 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
-  hasIdleGuest,
-  createMoverState,
+  hasGuestWithoutActiveMove,
+  createGuestMoverState,
   hasGuestWaitedTooLong,
   canOperateOnGuest,
   moveGuests,
   addFailedMoveAttempt,
-  moverPollIntervalMs,
-  getFinalMoverResults,
-  type MoverStrategy,
-  type MoverRoundResult,
+  guestMoverPollIntervalMs,
+  getGuestMoverResultsByStep,
+  type GuestMoverStrategy,
+  type GuestMoverRoundResult,
   type MoveDispatchResult,
   type FailedGuestOperation,
-  type MoverState,
+  type GuestMoverState,
 } from '../migration/mover.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
-import { needsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
 import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
-import { decideAfterReturnFailure, assertGuestsStartOnPatchedNode } from '../migration/return-failures.ts';
+import { chooseActionAfterFailedGuestReturn, assertGuestsStartOnPatchedNode } from '../migration/return-failures.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
 import { prefetchDrainPreconditions } from './drain.ts';
 import {
@@ -41,16 +41,16 @@ import {
   recordManuallyStoppedGuests,
   checkGuestReturnComplete,
   warnAboutStrandedGuest,
-  mayHaveRequestedShutdown,
-  wasRestartedByFailedReturn,
+  mayInvolveGuestShutdown,
+  wasGuestRestartedByFailedMoveHome,
 } from '../migration/return-status.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveMoves } from '../migration/guest-operation.ts';
+import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveGuestMoves } from '../migration/guest-operation.ts';
 import { requestHaMoveHome, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
 import { describePendingHaContainerStart, getHaGuestLocations, getHaServicesBeforeMaintenance } from '../migration/ha-drain.ts';
 import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
 import { lacksSharedStorage, mayStartGuestYet } from '../migration/remaining-guests.ts';
-import { listHomeCapacityObstacles } from '../migration/reserved-capacity.ts';
+import { listReasonsGuestNoLongerFitsHome } from '../migration/reserved-capacity.ts';
 
 /**
  * How long to wait when a guest cannot move back to its home node. A node that has just rebooted may briefly be unreachable or still in
@@ -67,7 +67,7 @@ const operationRetryDelayMs = 60_000;
  */
 const storageTimeoutMs = 5 * 60_000;
 
-interface ReturnState extends MoverState<ReturnGuestsStep> {
+interface ReturnState extends GuestMoverState<ReturnGuestsStep> {
   /** These guests were still away in the last round. */
   away: readonly AwayGuest[];
   clusterObservedAtMs: number;
@@ -84,23 +84,25 @@ interface AwayGuest {
 export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
   run: async (step, _remembered, context) => {
     const { clock } = context.runtime.ports;
-    getFinalMoverResults(context).delete(step.id);
+    getGuestMoverResultsByStep(context).delete(step.id);
     const deadlineMs = clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
     if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
     await recordManuallyStoppedGuests(step.node, context);
     const mover: ReturnState = {
-      ...createMoverState(step, context),
+      ...createGuestMoverState(step, context),
 
       away: [],
       clusterObservedAtMs: clock.elapsed(),
       haProgress: { sinceMs: clock.elapsed(), services: Number.POSITIVE_INFINITY },
     };
-    const strategy: MoverStrategy = {
+    const strategy: GuestMoverStrategy = {
       onCommandSuccess: (move) => {
         // After the last move, prefetch the cluster state for the next node. Skip this while packages are being removed, because the state
         // would show dpkg as busy.
-        const isLast = [...getActiveMoves(context), ...listGuestChangesToRevert(step, context)].every(({ vmid }) => vmid === move.vmid);
+        const isLast = [...getActiveGuestMoves(context), ...listGuestChangesToRevert(step, context)].every(
+          ({ vmid }) => vmid === move.vmid,
+        );
         const isCleanedUp = context.state().steps.get(buildNodeStepId(step.node, 'clean-up'))?.status !== 'in-flight';
         if (isLast && isCleanedUp && findNextNode(step, context) !== undefined) context.prefetchClusterState();
       },
@@ -122,7 +124,7 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     if (!now.yes) throw new PauseError('return.deadline', buildTimeoutReason(step, now.seen));
   },
   probe: (step, _remembered, context) => checkGuestsAreHome(step, context),
-  pollMs: moverPollIntervalMs,
+  pollMs: guestMoverPollIntervalMs,
   onTimeout: (step, seen) => ({ code: 'return.deadline', reason: buildTimeoutReason(step, seen) }),
 };
 
@@ -132,9 +134,9 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
  */
 async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): Promise<StepProbeResult> {
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
-  const titles = [...getActiveMoves(context), ...away].map(({ title }) => title);
+  const titles = [...getActiveGuestMoves(context), ...away].map(({ title }) => title);
   if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
-  const settled = getFinalMoverResults(context).get(step.id);
+  const settled = getGuestMoverResultsByStep(context).get(step.id);
   if (settled !== undefined) return settled;
   const { snapshot: cluster, guests } = await refreshClusterState(context);
   const unsettled = findUnsettledHaState(step.node, cluster);
@@ -151,12 +153,15 @@ function buildTimeoutReason({ node }: ReturnGuestsStep, seen: string): PauseReas
   };
 }
 
-function finishIfNothingToReturn(activeMoves: readonly GuestMove[], { step, pause, context }: ReturnState): MoverRoundResult | undefined {
+function finishIfNothingToReturn(
+  activeMoves: readonly GuestMove[],
+  { step, pause, context }: ReturnState,
+): GuestMoverRoundResult | undefined {
   const { ha } = context.getClusterState();
   const isUnused = ha.known && ha.value.kind === 'unused' && getHaServicesBeforeMaintenance(step.node, context).size === 0;
   if (activeMoves.length > 0 || listGuestChangesToRevert(step, context).length > 0 || !isUnused) return undefined;
   if (pause !== undefined) throw pause;
-  getFinalMoverResults(context).set(step.id, { yes: true });
+  getGuestMoverResultsByStep(context).set(step.id, { yes: true });
   return { done: true };
 }
 
@@ -172,7 +177,7 @@ async function dispatchReturnMoves(
   const away = await listGuestsStillAway(activeMoves, guests, mover);
   const waiting = away.map(({ guest }) => guest);
   if (unsettled === undefined)
-    getFinalMoverResults(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
+    getGuestMoverResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
   if (away.length === 0 && activeMoves.length === 0 && unsettled === undefined) {
     const isOnline = getNodeOrThrow(cluster, step.node).online;
     const seen = isOnline ? await describePendingHaContainerStart(step.node, observed, context, 'back') : undefined;
@@ -210,10 +215,10 @@ async function dispatchReturnMoves(
     await sendHome(awayGuest, cluster, mover);
   }
   const next = findNextNode(step, context);
-  if (next !== undefined && getActiveMoves(context).length > 0) await prefetchDrainPreconditions(next, context);
+  if (next !== undefined && getActiveGuestMoves(context).length > 0) await prefetchDrainPreconditions(next, context);
   await refreshStateIfBlocked(cluster, mover);
   mover.away = away;
-  const titles = new Set([...waiting.map(formatGuestTitle), ...getActiveMoves(context).map(({ title }) => title)]);
+  const titles = new Set([...waiting.map(formatGuestTitle), ...getActiveGuestMoves(context).map(({ title }) => title)]);
   const seen = [
     ...(titles.size === 0 ? [] : [`not back yet: ${[...titles].join(', ')}`]),
     ...(unsettled === undefined ? [] : [unsettled.seen]),
@@ -222,7 +227,7 @@ async function dispatchReturnMoves(
     done: false,
     seen: seen.join('; '),
     waiting,
-    hasIdleGuests: hasIdleGuest(waiting, context),
+    hasIdleGuests: hasGuestWithoutActiveMove(waiting, context),
     hasFreeSlot: sent.length < freeSlots,
   };
 }
@@ -262,7 +267,7 @@ async function listGuestsStillAway(
     }
     // The grace period may only seem to be over because the clock has jumped, in which case the guest could still be shutting down.
     const askedAtMs = findTimedOutShutdownStartMs(guest, change, context);
-    const hasFailedBefore = askedAtMs !== undefined || wasRestartedByFailedReturn(guest, mover.beganAtMs, context);
+    const hasFailedBefore = askedAtMs !== undefined || wasGuestRestartedByFailedMoveHome(guest, mover.beganAtMs, context);
     const needsOperation =
       !hasFailedBefore || !(await isGuestUp(guest, context)) || (await checkGuestRestartedSinceShutdown(change, guest, askedAtMs, context));
     if (needsOperation) away.push({ guest, loan: findGuestTemporaryChange(vmid, context) ?? change });
@@ -280,7 +285,7 @@ async function giveUpOnShutdown(
   { records, context }: ReturnState,
 ): Promise<void> {
   const moved = change.kind === 'guest-stopped' && node !== change.home ? { on: node } : {};
-  if (mayHaveRequestedShutdown(change) && change.askedAtMs === undefined)
+  if (mayInvolveGuestShutdown(change) && change.askedAtMs === undefined)
     await context.record({ type: 'loan.taken', loan: { ...change, ...moved, askedAtMs } });
   records.get(change.vmid).strandedReason = 'it is still running after a shutdown request';
 }
@@ -339,7 +344,7 @@ async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: F
   if (stoppedOn !== undefined || listMovesOfGuest(context.state(), vmid).at(-1)?.mayStop === true) return;
   const failures = addFailedMoveAttempt(vmid, { to, why }, mover);
   const wasMoved = findGuestTemporaryChange(vmid, context)?.kind === 'guest-moved';
-  const next = decideAfterReturnFailure({ how, begun, why, failures, wasMoved }, context.runtime.config.attempts.guest);
+  const next = chooseActionAfterFailedGuestReturn({ how, begun, why, failures, wasMoved }, context.runtime.config.attempts.guest);
   const record = mover.records.get(vmid);
   if (next === 'later') record.retryAtMs = context.runtime.ports.clock.elapsed() + operationRetryDelayMs;
   if (next === 'start-here') record.offlineMoveFailure = why;
@@ -381,9 +386,9 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
   const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
   const obstacles = [
-    ...(options.way === undefined || needsTargetNode(options.way) ? [] : ['its guest policy does not allow migration']),
+    ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['its guest policy does not allow migration']),
     ...findMigrationObstacles(guest, home, cluster, options),
-    ...listHomeCapacityObstacles(guest, home, cluster, context),
+    ...listReasonsGuestNoLongerFitsHome(guest, home, cluster, context),
     ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),
   ];
   if (options.way === 'ha-manager') {

@@ -17,7 +17,7 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { findUnreadableRebootFact } from '../plan/reboot-decision.ts';
 
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
-export const freshStateMaxAgeMs = 15_000;
+export const freshClusterStateMaxAgeMs = 15_000;
 
 /** Many blockers clear within this time, such as a short task, a change of the HA master, or missing metrics after a boot. */
 const blockerTimeoutMs = 120_000;

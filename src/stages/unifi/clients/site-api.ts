@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { isValidPackageVersion, toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { isNewerFirmware, type NetworkDevice, type WiredClient } from '../../../model/network/network-device.ts';
-import { lenientNumber, lenientString, optionalField } from '../../../clients/core/lenient-json.ts';
+import { lenientNumber, lenientString, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { UnifiController } from './controller.ts';
 
@@ -13,32 +13,32 @@ const macSchema = z
   .toLowerCase()
   .regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'not a MAC address');
 /** The controller may send an empty string instead of a MAC address. */
-const optionalMacSchema = optionalField(z.union([z.literal('').transform(() => undefined), macSchema]));
+const optionalMacSchema = optionalJsonField(z.union([z.literal('').transform(() => undefined), macSchema]));
 /** Names come from users and vendors, so they are cut to one short line. */
 const labelSchema = lenientString.transform((text) => toSingleLine(text, 100));
 const versionSchema = lenientString.refine((text) => text === '' || isValidPackageVersion(text), 'not a version');
 const uplinkSchema = z.object({ uplink_mac: optionalMacSchema });
 const deviceSchema = z.object({
   mac: macSchema,
-  name: optionalField(labelSchema),
-  model: optionalField(labelSchema),
-  type: optionalField(z.string()),
-  adopted: optionalField(z.boolean()),
-  disabled: optionalField(z.boolean()),
-  state: optionalField(lenientNumber),
-  version: optionalField(versionSchema),
-  upgradable: optionalField(z.boolean()),
-  upgrade_to_firmware: optionalField(versionSchema),
-  rollupgrade: optionalField(z.boolean()),
-  uptime: optionalField(lenientNumber),
-  startup_timestamp: optionalField(lenientNumber),
-  last_seen: optionalField(lenientNumber),
-  next_interval: optionalField(lenientNumber),
-  outlet_table: optionalField(z.array(z.unknown())),
-  uplink: optionalField(uplinkSchema),
-  last_uplink: optionalField(uplinkSchema),
-  ip: optionalField(z.string()),
-  x_ssh_hostkey_fingerprint: optionalField(z.string()),
+  name: optionalJsonField(labelSchema),
+  model: optionalJsonField(labelSchema),
+  type: optionalJsonField(z.string()),
+  adopted: optionalJsonField(z.boolean()),
+  disabled: optionalJsonField(z.boolean()),
+  state: optionalJsonField(lenientNumber),
+  version: optionalJsonField(versionSchema),
+  upgradable: optionalJsonField(z.boolean()),
+  upgrade_to_firmware: optionalJsonField(versionSchema),
+  rollupgrade: optionalJsonField(z.boolean()),
+  uptime: optionalJsonField(lenientNumber),
+  startup_timestamp: optionalJsonField(lenientNumber),
+  last_seen: optionalJsonField(lenientNumber),
+  next_interval: optionalJsonField(lenientNumber),
+  outlet_table: optionalJsonField(z.array(z.unknown())),
+  uplink: optionalJsonField(uplinkSchema),
+  last_uplink: optionalJsonField(uplinkSchema),
+  ip: optionalJsonField(z.string()),
+  x_ssh_hostkey_fingerprint: optionalJsonField(z.string()),
 });
 type DeviceRow = z.infer<typeof deviceSchema>;
 
@@ -64,7 +64,7 @@ const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = 
  */
 const consoleTypePattern = /^(udm|ucg|udr|uck)$/;
 
-const siteSchema = z.object({ name: labelSchema, role: optionalField(z.string()) });
+const siteSchema = z.object({ name: labelSchema, role: optionalJsonField(z.string()) });
 
 /** Checks that the site exists and that the account is not read-only. */
 export async function assertUnifiSiteWritable(controller: UnifiController): Promise<void> {
@@ -124,8 +124,8 @@ function getDeviceCondition({ adopted, disabled, state, rollupgrade }: DeviceRow
 
 const clientSchema = z.object({
   mac: macSchema,
-  ip: optionalField(z.string()),
-  is_wired: optionalField(z.boolean()),
+  ip: optionalJsonField(z.string()),
+  is_wired: optionalJsonField(z.boolean()),
   sw_mac: optionalMacSchema,
   ap_mac: optionalMacSchema,
 });
@@ -155,7 +155,7 @@ export async function requestFirmwareUpgrade(controller: UnifiController, { mac:
   await controller.sendCommand('cmd/devmgr', { cmd: 'upgrade', mac: macAddress });
 }
 
-const backupSchema = z.object({ time: optionalField(lenientNumber), url: optionalField(z.string()) });
+const backupSchema = z.object({ time: optionalJsonField(lenientNumber), url: optionalJsonField(z.string()) });
 
 /** Returns `undefined` if the controller has no backup. */
 export async function fetchLastControllerBackupMs(controller: UnifiController): Promise<number | undefined> {

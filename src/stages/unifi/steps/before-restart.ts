@@ -1,16 +1,16 @@
 /** Before a device restarts, these steps back up the controller's settings and wait for the network to be idle. */
-import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { createDisruptionPause } from '../../../engine/safety/disruption-gate.ts';
+import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { refreshClusterState } from '../../pve/discovery/refresh.ts';
 import { assessDeviceOutage } from '../outage-impact.ts';
 import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
-import { getDeviceController, pauseIfControllerRefuses } from './device-access.ts';
+import { getUnifiControllerForStep, pauseIfControllerRefuses } from './device-access.ts';
 import { fetchLastControllerBackupMs, createControllerBackup } from '../clients/site-api.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
@@ -23,7 +23,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
   pollMs: 10_000,
   run: () => Promise.resolve(),
   probe: async (step, _memo, context) => {
-    const { id } = getDeviceController(step, context);
+    const { id } = getUnifiControllerForStep(step, context);
     const { devices } = await assertDeviceRestartSafe(step, context);
     const device = devices.find(({ mac }) => mac === id.mac);
     if (device === undefined) return { yes: false, seen: 'the controller does not list the device' };
@@ -47,11 +47,11 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
  *
  * @throws PauseError, UnreadableStateError, WebServiceError
  */
-export async function readNetworkDependency(
+export async function readDeviceRestartImpact(
   step: MachineStep,
   context: RunContext,
-): Promise<{ network: NetworkTopology; dependency: QueryResult<Dependency> }> {
-  const { controller, id } = getDeviceController(step, context);
+): Promise<{ network: NetworkTopology; dependency: QueryResult<MachineDependency> }> {
+  const { controller, id } = getUnifiControllerForStep(step, context);
   const { snapshot } = await refreshClusterState(context);
   const network = await pauseIfControllerRefuses(step, readNetworkTopology(controller, snapshot, context.runtime));
   const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, snapshot);
@@ -67,10 +67,10 @@ export async function readNetworkDependency(
  * @throws UnreadableStateError, WebServiceError
  */
 export async function assertDeviceRestartSafe(step: MachineStep, context: RunContext): Promise<NetworkTopology> {
-  const { network, dependency } = await readNetworkDependency(step, context);
-  const verdict = assessDisruption([dependency]);
+  const { network, dependency } = await readDeviceRestartImpact(step, context);
+  const verdict = assessMachineDowntime([dependency]);
   if (verdict.kind === 'proceed') return network;
-  throw verdict.kind === 'wait' ? new UnreadableStateError(verdict.why) : createDisruptionPause(step, verdict);
+  throw verdict.kind === 'wait' ? new UnreadableStateError(verdict.why) : createUnsafeRebootPause(step, verdict);
 }
 
 const maxBackupAgeMs = 24 * 3_600_000;
@@ -82,14 +82,14 @@ const maxBackupAgeMs = 24 * 3_600_000;
 const stepsWithBackup = createPerRunState(() => new Set<string>());
 
 async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {
-  const lastMs = await pauseIfControllerRefuses(step, fetchLastControllerBackupMs(getDeviceController(step, context).controller));
+  const lastMs = await pauseIfControllerRefuses(step, fetchLastControllerBackupMs(getUnifiControllerForStep(step, context).controller));
   return lastMs !== undefined && context.runtime.ports.clock.now() - lastMs <= maxBackupAgeMs;
 }
 
 /**
  * Backs up the controller's settings before a firmware update or a restart of the console, unless a backup from the last 24 hours exists.
  */
-export const backUpControllerHandler: MachineStepHandler = {
+export const backUpUnifiControllerHandler: MachineStepHandler = {
   traits: {
     deadlineKeys: ['maintenance'],
     attempts: 'other',
@@ -100,7 +100,7 @@ export const backUpControllerHandler: MachineStepHandler = {
   pollMs: 5000,
   run: async (step, _memo, context) => {
     if (await hasRecentBackup(step, context)) return;
-    await pauseIfControllerRefuses(step, createControllerBackup(getDeviceController(step, context).controller));
+    await pauseIfControllerRefuses(step, createControllerBackup(getUnifiControllerForStep(step, context).controller));
     stepsWithBackup(context).add(step.id);
   },
   probe: async (step, _memo, context) =>

@@ -7,20 +7,20 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { getControllerSession } from '../topology.ts';
+import { getUnifiControllerSession } from '../topology.ts';
 
-export interface ObservedDevice {
+export interface UnifiDeviceSnapshot {
   readonly controller: UnifiController;
   readonly id: NetworkDeviceRef;
   readonly device: NetworkDevice;
   readonly devices: readonly NetworkDevice[];
 }
 
-export function getDeviceController(
+export function getUnifiControllerForStep(
   { node, device }: MachineStep,
   { runtime }: RunContext,
 ): { readonly controller: UnifiController; readonly id: NetworkDeviceRef } {
-  const controller = device === undefined ? undefined : getControllerSession(device.controller, runtime);
+  const controller = device === undefined ? undefined : getUnifiControllerSession(device.controller, runtime);
   if (device !== undefined && controller !== undefined) return { controller, id: device };
   throw new PauseError('reboot.refused', {
     what: `cannot log in to the controller of ${node}`,
@@ -29,8 +29,8 @@ export function getDeviceController(
   });
 }
 
-export async function observeDevice(step: MachineStep, context: RunContext): Promise<ObservedDevice> {
-  const { controller, id } = getDeviceController(step, context);
+export async function fetchUnifiDeviceSnapshot(step: MachineStep, context: RunContext): Promise<UnifiDeviceSnapshot> {
+  const { controller, id } = getUnifiControllerForStep(step, context);
   const devices = await fetchUnifiDevices(controller);
   const device = devices.find(({ mac }) => mac === id.mac);
   if (device === undefined) throw new UnreadableStateError(`${id.controller} does not list ${step.node} at the moment`);

@@ -2,7 +2,7 @@
  * Restarts a device or installs its firmware. The controller accepts a command even if the device ignores it, so only a new boot time
  * proves the restart.
  */
-import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix, restartDeviceOverSsh } from '../device-ssh.ts';
+import { getDeviceSshHost, readDeviceBootTimeS, formatDevicePowerCycleHint, restartDeviceOverSsh } from '../device-ssh.ts';
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import { listDownstreamDevices, isSameFirmwareVersion, type NetworkDevice } from '../../../model/network/network-device.ts';
@@ -15,8 +15,8 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getStepLimits } from '../../../engine/steps/step-limits.ts';
-import { assertDeviceRestartSafe, readNetworkDependency } from './before-restart.ts';
-import { observeDevice, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
+import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
+import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /** A device that still reports its old boot time after this long, by the controller's clock, has ignored the command. */
@@ -42,7 +42,7 @@ interface SentCommands {
 
 const getSentCommands = createPerRunState((): SentCommands => ({ begun: new Set(), accepted: new Map(), overSsh: new Set() }));
 
-export const restartDeviceHandler: MachineStepHandler = {
+export const restartUnifiDeviceHandler: MachineStepHandler = {
   traits: {
     deadlineKeys: ['reboot'],
     attempts: 'other',
@@ -53,7 +53,7 @@ export const restartDeviceHandler: MachineStepHandler = {
   },
   pollMs,
   remember: async (step, context) => {
-    const { device, devices } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+    const { device, devices } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
     const reportedAtS = device.condition.is === 'up' ? device.startedAtS : undefined;
     const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : reportedAtS;
     if (startedAtS === undefined) throw new UnreadableStateError('the device does not report its uptime');
@@ -65,7 +65,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     // In a resumed run, the device may already be restarting, so the safety check is skipped here. `waitForCommandOutcome` runs the check
     // before the command is sent again.
     const mayBeRestarting = step.device?.isAway !== true && !getSentCommands(context).begun.has(step.id);
-    return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
+    return mayBeRestarting ? [] : [(await readDeviceRestartImpact(step, context)).dependency];
   },
   run: async (step, memo, context) => {
     const before = memo as unknown as StateBeforeRestart;
@@ -74,11 +74,11 @@ export const restartDeviceHandler: MachineStepHandler = {
     if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
     if (!begun.has(step.id)) {
       // This run was resumed, and proxroll may have sent the command just before it was interrupted.
-      const { device } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+      const { device } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
       if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
     }
-    const { controller, device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+    const { controller, device, id } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
     if (hasRestarted(device, before)) return;
     if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
       throw new PauseError('plan.moved', {
@@ -103,7 +103,7 @@ export const restartDeviceHandler: MachineStepHandler = {
   },
   probe: async (step, memo, context) => {
     const before = memo as unknown as StateBeforeRestart;
-    const first = await retryLaterOnControllerError(observeDevice(step, context));
+    const first = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const { device, id } = first;
     if (!hasRestarted(device, before)) {
       const { accepted, overSsh: tried } = getSentCommands(context);
@@ -116,7 +116,7 @@ export const restartDeviceHandler: MachineStepHandler = {
         throw new PauseError('reboot.refused', {
           what: `${step.node} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
           seen: `${id.controller} accepted the command, but the device has not restarted`,
-          next: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatManualRestartFix(id.controller),
+          next: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatDevicePowerCycleHint(id.controller),
         });
       }
       return { yes: false, seen: device.condition.is === 'up' ? 'the device has not restarted yet' : device.condition.what };
@@ -125,7 +125,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     if (problem !== undefined) return { yes: false, seen: problem };
     // The device has to report twice, because it may reconnect only for a moment.
     await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
-    const again = await retryLaterOnControllerError(observeDevice(step, context));
+    const again = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const laterProblem = findRecoveryProblem(again, before);
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
       return { yes: false, seen: laterProblem ?? 'the device has reported only once since its restart' };
@@ -147,7 +147,7 @@ export const restartDeviceHandler: MachineStepHandler = {
 /** Restarts the device over SSH, unless its boot time shows that it has restarted in the meantime. */
 async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
-  const { device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+  const { device, id } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
   try {
     const { host, startedAtS } = await connectOverSsh(step, device, context);
     if (tried.has(step.id) || startedAtS > before.startedAtS + bootTimeToleranceS) return;
@@ -185,7 +185,7 @@ function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, sentAtS: n
 
 /** A device has recovered only when the devices downstream of it are back as well. */
 function findRecoveryProblem(
-  { device, devices }: Pick<Awaited<ReturnType<typeof observeDevice>>, 'device' | 'devices'>,
+  { device, devices }: Pick<Awaited<ReturnType<typeof fetchUnifiDeviceSnapshot>>, 'device' | 'devices'>,
   before: StateBeforeRestart,
 ): string | undefined {
   if (device.condition.is !== 'up') return device.condition.what;
@@ -210,10 +210,10 @@ async function waitForCommandOutcome(
   context: RunContext,
 ): Promise<boolean> {
   const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + getStepLimits(restartDeviceHandler.traits, context.runtime.config).deadlineMs;
+  const untilMs = clock.elapsed() + getStepLimits(restartUnifiDeviceHandler.traits, context.runtime.config).deadlineMs;
   for (;;) {
     try {
-      const { device, id } = await retryLaterOnControllerError(observeDevice(step, context));
+      const { device, id } = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
       if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
       if (hasIgnoredCommand(device, sentAtS, id.version)) {
         // The network may have changed during the wait.

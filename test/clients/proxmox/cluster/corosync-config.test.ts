@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../../src/clients/core/command.ts';
-import { configuredVotesQuery, corosyncConfigQuery } from '../../../../src/clients/proxmox/cluster/corosync-config.ts';
+import { corosyncConfiguredVotesQuery, corosyncConfigQuery } from '../../../../src/clients/proxmox/cluster/corosync-config.ts';
 import { readClusterMembers } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import type { Shell } from '../../../../src/ports/shell.ts';
 import { readRecording } from '../../../recorded.ts';
@@ -34,7 +34,7 @@ test('a copy that is missing is told from one that is there', () =>
   assert.deepEqual(parsed(corosyncConfigQuery, grepped(shared, recorded), { exitCode: 2, stderr: missing(local) }), { cluster: file }));
 
 test('votes and a quorum device are told as they are configured, and one vote where none are', () => {
-  const votes = (text: string) => parsed(configuredVotesQuery, grepped(shared, text), { exitCode: 2, stderr: missing(local) });
+  const votes = (text: string) => parsed(corosyncConfiguredVotesQuery, grepped(shared, text), { exitCode: 2, stderr: missing(local) });
   const named = (...counts: readonly number[]) => counts.map((count, at) => ({ name: `pve${at + 1}`, votes: count }));
   assert.deepEqual(votes(recorded), { nodes: named(1, 1, 1), device: false });
   const uneven = recorded.replace('quorum_votes: 1', 'quorum_votes: 3').replace('    quorum_votes: 1\n', '');

@@ -1,15 +1,15 @@
 /** Compares the guests, nodes and storages read from the cluster's files with what the Proxmox VE API reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { statusBroadcastQuery } from '../../../../src/clients/proxmox/cluster/status-broadcast.ts';
+import { pvestatdStatusQuery } from '../../../../src/clients/proxmox/cluster/status-broadcast.ts';
 import { clusterConfigQuery } from '../../../../src/clients/proxmox/cluster/cluster-config.ts';
 import { clusterResourcesQuery, type ClusterResources } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
 import { runQuery, runQueries, type Query } from '../../../../src/clients/core/query.ts';
 import {
   readClusterResources,
   guestPoolsQuery,
-  resourceFileQueries,
-  buildResourcesFromFiles,
+  clusterResourceFileQueries,
+  buildClusterResourcesFromFiles,
 } from '../../../../src/clients/proxmox/cluster/resource-files.ts';
 import { knownValue, unknownValue, valueOrDefault } from '../../../../src/model/query-result.ts';
 import { createSimShell } from '../../../../sim/runtime/shell.ts';
@@ -32,11 +32,11 @@ for (const version of ['pve-8-files', 'pve-9-files'])
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
     // In the release 9 recording, guest 106 has no status row, so only its config shows that it is a template.
     const guests = ofPvesh.guests.map((row) => (row.vmid === 106 ? { ...row, template: true } : row));
-    assert.deepEqual(buildResourcesFromFiles(await runQueries(own, resourceFileQueries)), { ...ofPvesh, guests });
+    assert.deepEqual(buildClusterResourcesFromFiles(await runQueries(own, clusterResourceFileQueries)), { ...ofPvesh, guests });
   });
 
 test('what three real nodes broadcast is read with the second in which it was written', () => {
-  const { guests, nodes, storages } = statusBroadcastQuery.parse(
+  const { guests, nodes, storages } = pvestatdStatusQuery.parse(
     toCommandResult(readRecording('pve-9.2', 'pmxcfs-rrd-three-nodes')),
     'pve1',
   );
@@ -67,9 +67,9 @@ async function bothOf(
   node: string,
 ): Promise<readonly [ClusterResources | undefined, ClusterResources]> {
   const own = { shell: createSimShell(at.world, { ownNode: node }), host: { name: node, own: true } };
-  const files = await at.clock.drive(runQueries(own, resourceFileQueries));
+  const files = await at.clock.drive(runQueries(own, clusterResourceFileQueries));
   const answer = await at.run(node, clusterResourcesQuery.command.argv);
-  return [buildResourcesFromFiles(files), clusterResourcesQuery.parse({ ...answer, tookMs: 0 }, node)];
+  return [buildClusterResourcesFromFiles(files), clusterResourcesQuery.parse({ ...answer, tookMs: 0 }, node)];
 }
 
 for (const [name, spec] of Object.entries({ ...presetWorlds, fiveNodes: fiveNodeWorld }).filter(
@@ -92,14 +92,14 @@ test('rows of both releases in one cluster are read, and of a guest that has bot
   const old = 'pve2.3-vm/101:285:db:running:0:1797607400:1:0.05:134217728:1000:1073741824:0:1:2:3:4\n';
   const fresh = 'pve-vm-9.0/101:0:db:stopped:0:1797607463:1:U:134217728:U:1073741824:0:U:U:U:U:U:U:U:U:U:U:U\n';
   for (const text of [`${old}${fresh}`, `${fresh}${old}`]) {
-    const row = parsed(statusBroadcastQuery, text).guests.get(101);
+    const row = parsed(pvestatdStatusQuery, text).guests.get(101);
     assert.deepEqual(row, { writtenAtS: 1_797_607_463, name: 'db', status: 'stopped', template: false, maxMemoryBytes: 134_217_728 });
   }
 });
 
 for (const name of ['VM 100', 'a:b', 'web:running:x', 'Grüße', '"', 'x'.repeat(250)])
   test(`a guest called ${name.slice(0, 20)} is known by its whole name, and runs`, () => {
-    const row = parsed(statusBroadcastQuery, `pve2.3-vm/100:5:${name}:running:0:1797607400:1:0.05:10:5:0:0:1:2:3:4\n`).guests.get(100);
+    const row = parsed(pvestatdStatusQuery, `pve2.3-vm/100:5:${name}:running:0:1797607400:1:0.05:10:5:0:0:1:2:3:4\n`).guests.get(100);
     assert.deepEqual([row?.name, row?.status, row?.maxMemoryBytes], [name, 'running', 10]);
   });
 
@@ -110,14 +110,14 @@ const whole = {
   'figures that are none': 'pve2-storage/pve1/local:1797607463:many:5\n',
 };
 for (const [what, text] of Object.entries(whole))
-  test(`${what} is left to Proxmox VE`, () => assert.throws(() => parsed(statusBroadcastQuery, text), /cannot parse/));
+  test(`${what} is left to Proxmox VE`, () => assert.throws(() => parsed(pvestatdStatusQuery, text), /cannot parse/));
 
 test('where the files do not tell, pvesh is asked, and a guest without a config is never left out', async () => {
   const at = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve1', memoryBytes: GiB }, 102: { on: 'pve2' } } });
   const own = { shell: createSimShell(at.world, { ownNode: 'pve1' }), host: { name: 'pve1', own: true } };
-  const files = await at.clock.drive(runQueries(own, resourceFileQueries));
-  assert.equal(buildResourcesFromFiles({ ...files, broadcast: unknownValue('torn') }), undefined);
-  assert.equal(buildResourcesFromFiles({ ...files, configs: knownValue(new Map()) }), undefined);
+  const files = await at.clock.drive(runQueries(own, clusterResourceFileQueries));
+  assert.equal(buildClusterResourcesFromFiles({ ...files, broadcast: unknownValue('torn') }), undefined);
+  assert.equal(buildClusterResourcesFromFiles({ ...files, configs: knownValue(new Map()) }), undefined);
   const asked: string[] = [];
   const twisted = {
     ...own.shell,

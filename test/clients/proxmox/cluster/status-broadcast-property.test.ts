@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnparsableOutputError } from '../../../../src/clients/core/command.ts';
-import { statusBroadcastQuery, type StatusBroadcast } from '../../../../src/clients/proxmox/cluster/status-broadcast.ts';
+import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../../src/clients/proxmox/cluster/status-broadcast.ts';
 import { SeededRandom, type RandomStream } from '../../../../sim/runtime/random.ts';
 import { parsed } from '../../command-results.ts';
 
@@ -27,7 +27,7 @@ function aRow(vmid: number, chance: RandomStream): Written {
   };
 }
 
-function seenOf({ guests }: StatusBroadcast, vmid: number): readonly unknown[] | undefined {
+function seenOf({ guests }: PvestatdClusterStatus, vmid: number): readonly unknown[] | undefined {
   const row = guests.get(vmid);
   return row && [row.name, row.status, row.template, row.writtenAtS, row.maxMemoryBytes, row.memoryBytes];
 }
@@ -36,7 +36,7 @@ test('whatever a guest is called and takes, its row is read as it was written', 
   const chance = new SeededRandom(2_026).stream('rows');
   for (let trial = 0; trial < trials; trial++) {
     const rows = Array.from({ length: 1 + chance.int(4) }, (_, at) => aRow(100 + at, chance));
-    const read = parsed(statusBroadcastQuery, rows.map(({ line }) => line).join(''));
+    const read = parsed(pvestatdStatusQuery, rows.map(({ line }) => line).join(''));
     for (const { vmid, seen, line } of rows) assert.deepEqual(seenOf(read, vmid), seen, line);
   }
 });
@@ -49,7 +49,7 @@ test('rows that are cut short are refused, and none is read as something else', 
     const text = rows.map(({ line }) => line).join('');
     const cut = text.slice(0, chance.int(text.length));
     try {
-      const read = parsed(statusBroadcastQuery, cut);
+      const read = parsed(pvestatdStatusQuery, cut);
       for (const { vmid, seen } of rows) assert.ok(!read.guests.has(vmid) || `${seenOf(read, vmid)}` === `${seen}`, cut);
     } catch (error) {
       assert.ok(error instanceof UnparsableOutputError, String(error));

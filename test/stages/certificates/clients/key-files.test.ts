@@ -34,11 +34,11 @@ import {
   inspectSigningRequest,
   saveNextCertificate,
   privateKeyQuery,
-  nextPublicKeyQuery,
+  pendingPublicKeyQuery,
   createKeyAndSigningRequest,
   restorePreviousKeyPair,
   installNextKeyPair,
-  type KeyFiles,
+  type TlsKeyPairPaths,
 } from '../../../../src/stages/certificates/clients/key-files.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
 import { findKeyPairProblem, findCertificateProblems, findSigningRequestProblems } from '../../../../src/stages/certificates/x509.ts';
@@ -69,9 +69,9 @@ function sign(request: string, ca = 'ca', password = ''): Promise<IssuedCertific
   return signCertificateRequest(at, { kind: 'command', command, root: readFileSync(join(authority, `${ca}.crt`), 'utf8') }, request, 397);
 }
 
-async function renewed(files: KeyFiles): Promise<IssuedCertificate> {
+async function renewed(files: TlsKeyPairPaths): Promise<IssuedCertificate> {
   const issued = await sign(await createKeyAndSigningRequest(at, files, names));
-  const publicKey = (await runQuery(at, nextPublicKeyQuery(files))) ?? '';
+  const publicKey = (await runQuery(at, pendingPublicKeyQuery(files))) ?? '';
   assert.deepEqual(
     findCertificateProblems({ certificate: issued.certificate, publicKey }, { names, root: issued.root, nowMs: Date.now() }),
     [],
@@ -265,7 +265,7 @@ test('finds no key before one is generated', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   assert.deepEqual(
     [
-      await runQuery(at, nextPublicKeyQuery(files)),
+      await runQuery(at, pendingPublicKeyQuery(files)),
       await runQuery(at, certificateFileQuery(files, 'now')),
       await runQuery(at, privateKeyQuery(files, 'before')),
     ],

@@ -4,10 +4,10 @@ import {
   takeDatastoreOfflineCommand,
   pbsDaemonVersionQuery,
   pbsFingerprintQuery,
-  isTakenOfflineByProxroll,
+  isDatastoreTakenOfflineByProxroll,
   pbsScheduledJobsQueries,
   pbsDatastoresQuery,
-  usableDatastoresQuery,
+  pbsUsableDatastoresQuery,
 } from '../../../../src/stages/machines/clients/pbs.ts';
 import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { parsed } from '../../../clients/command-results.ts';
@@ -18,7 +18,7 @@ test("does not mistake an administrator's maintenance mode for its own", () => {
   const ours = takeDatastoreOfflineCommand('tank', '20260301-0400-0a84').argv.at(-1) ?? '';
   assert.deepEqual(
     [ours, 'type=offline,message="proxroll 20260301-0400-0a84"', 'type=offline', 'type=offline,message=not proxroll'].map((maintenance) =>
-      isTakenOfflineByProxroll({ name: 'tank', maintenance }),
+      isDatastoreTakenOfflineByProxroll({ name: 'tank', maintenance }),
     ),
     [true, true, false, false],
   );
@@ -32,7 +32,7 @@ test('does not count an offline or unmounted datastore as usable', () => {
     { store: 'usb', error: 'offline maintenance mode: x' },
     { store: 'disk', 'mount-status': 'notmounted' },
   ];
-  assert.deepEqual(parsed(usableDatastoresQuery, JSON.stringify(usage)), ['tank']);
+  assert.deepEqual(parsed(pbsUsableDatastoresQuery, JSON.stringify(usage)), ['tank']);
 });
 
 test('compares the running version without the package revision', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  mountedAtBootQuery,
-  processOwnersQuery,
+  fstabBootMountsQuery,
+  processServicesQuery,
   autostartContainersQuery,
   getContainerServiceName,
 } from '../../../../src/stages/os-patching/clients/autostart.ts';
-import { dataMountsQuery } from '../../../../src/clients/linux/os-facts.ts';
+import { dataFileSystemMountsQuery } from '../../../../src/clients/linux/os-facts.ts';
 import { parsed } from '../../../clients/command-results.ts';
 
 test('finds the service of a process in every cgroup format', () => {
@@ -18,7 +18,7 @@ test('finds the service of a process in every cgroup format', () => {
     '    802       1 0::/user.slice/user-1000.slice/user@1000.service/app.slice/shop.service',
     '    803       2 -',
   ];
-  const found = parsed(processOwnersQuery, `${lines.join('\n')}\n`);
+  const found = parsed(processServicesQuery, `${lines.join('\n')}\n`);
   assert.deepEqual(
     found.map(({ service }) => service),
     [undefined, 'ssh.service', 'getty@tty1.service', undefined, undefined, undefined],
@@ -37,7 +37,7 @@ test('counts only the fstab entries that are mounted at every boot', () => {
     'nas:/photos /mnt/photos nfs4 nofail 0 0',
     '//nas/docs\t/mnt/docs\tcifs\tcredentials=/root/smb 0 0',
   ];
-  assert.deepEqual(parsed(mountedAtBootQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
+  assert.deepEqual(parsed(fstabBootMountsQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
 });
 
 test('leaves out on-demand and per-login mounts', () => {
@@ -49,7 +49,7 @@ test('leaves out on-demand and per-login mounts', () => {
     'nas:/a /net/nas nfs4 rw 0 0',
     'portal /run/user/1000/doc fuse.portal rw 0 0',
   ];
-  assert.deepEqual(parsed(dataMountsQuery, lines.join('\n')), ['/']);
+  assert.deepEqual(parsed(dataFileSystemMountsQuery, lines.join('\n')), ['/']);
 });
 
 test('reads restart policies as Docker and Podman print them', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLocalShell } from '../../../../src/adapters/shell/local-shell.ts';
 import { createSystemClock } from '../../../../src/adapters/process/system-clock.ts';
-import { CommandFailedError, runOrThrow } from '../../../../src/clients/core/command.ts';
+import { CommandFailedError, runCommandOrThrow } from '../../../../src/clients/core/command.ts';
 import {
   removeDetachedJobCommand,
   detachedJobLogQuery,
@@ -20,7 +20,7 @@ test('follows a job without systemd to its end and keeps its output', { skip }, 
     assert.deepEqual(await runQuery(at, detachedJobStateQuery(name)), { kind: 'absent' });
     // The job ends only after this test has seen it running.
     const word = 'two words; $HOME "and" more';
-    await runOrThrow(
+    await runCommandOrThrow(
       at,
       startDetachedJobCommand(name, [
         'sh',
@@ -32,8 +32,8 @@ test('follows a job without systemd to its end and keeps its output', { skip }, 
       ]),
     );
     assert.deepEqual(await runQuery(at, detachedJobStateQuery(name)), { kind: 'working' });
-    await assert.rejects(runOrThrow(at, startDetachedJobCommand(name, ['true'])), CommandFailedError);
-    await runOrThrow(at, { argv: ['touch', `/run/${name}/go`], deadlineMs: 5000, effect: 'changes' });
+    await assert.rejects(runCommandOrThrow(at, startDetachedJobCommand(name, ['true'])), CommandFailedError);
+    await runCommandOrThrow(at, { argv: ['touch', `/run/${name}/go`], deadlineMs: 5000, effect: 'changes' });
     const clock = createSystemClock();
     let state = await runQuery(at, detachedJobStateQuery(name));
     for (
@@ -45,7 +45,7 @@ test('follows a job without systemd to its end and keeps its output', { skip }, 
     assert.deepEqual(state, { kind: 'ended', exitCode: 3 });
     assert.equal(await runQuery(at, detachedJobLogQuery(name)), `${word}\n`);
   } finally {
-    await runOrThrow(at, removeDetachedJobCommand(name));
+    await runCommandOrThrow(at, removeDetachedJobCommand(name));
   }
   assert.deepEqual(await runQuery(at, detachedJobStateQuery(name)), { kind: 'absent' });
 });
@@ -55,7 +55,7 @@ test('returns the end of a very long job log', { skip }, async () => {
   const noise = 'noise '.repeat(50);
   const clock = createSystemClock();
   try {
-    await runOrThrow(
+    await runCommandOrThrow(
       at,
       startDetachedJobCommand(name, ['sh', '-c', 'yes "$1" | head -c 9000000; echo; echo the reason; exit 3', 'x', noise]),
     );
@@ -64,6 +64,6 @@ test('returns the end of a very long job log', { skip }, async () => {
     const log = await runQuery(at, detachedJobLogQuery(name));
     assert.ok(log.startsWith(`${noise}\n`) && log.endsWith('\nthe reason\n'));
   } finally {
-    await runOrThrow(at, removeDetachedJobCommand(name));
+    await runCommandOrThrow(at, removeDetachedJobCommand(name));
   }
 });

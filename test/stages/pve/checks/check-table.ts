@@ -1,20 +1,20 @@
 /** Runs a single check against a table of cluster states. All tests of checks use this format. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../../../src/config/load.ts';
+import { parseConfigText } from '../../../../src/config/load.ts';
 import type { Config } from '../../../../src/config/schema.ts';
 import type { Finding, FindingSeverity } from '../../../../src/model/run/finding.ts';
 import type { TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../../src/model/cluster/node.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
-import { runPreflightChecks, type CheckScope, type CheckName } from '../../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks, type PreflightScope, type CheckName } from '../../../../src/stages/pve/checks/preflight.ts';
 import { config, node, packageSet, clusterState } from '../../../builders.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 
 export interface CheckInput {
   readonly snapshot: ClusterState;
   readonly config?: Config;
-  readonly scope?: CheckScope;
+  readonly scope?: PreflightScope;
 }
 
 /** Returns the findings of one check, in order. */
@@ -54,7 +54,7 @@ export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
 function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
   const inWords = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
   return [...inWords, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
-    const loaded = loadConfig(`${line}\n`, 'pasted');
+    const loaded = parseConfigText(`${line}\n`, 'pasted');
     return 'problems' in loaded ? loaded.problems.map((problem) => problem.what) : [];
   });
 }
@@ -74,7 +74,7 @@ export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): 
 }
 
 /** Builds the scope for one node's turn, with these temporary changes in place. */
-export function beforeNodeScope(nodeName: string, ...loans: readonly TemporaryChange[]): CheckScope {
+export function beforeNodeScope(nodeName: string, ...loans: readonly TemporaryChange[]): PreflightScope {
   return { when: 'before-node', node: nodeName, run: 'r1', loans };
 }
 

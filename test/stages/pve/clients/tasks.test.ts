@@ -8,7 +8,7 @@ import { readRecordings, readRecording, toCommandResult } from '../../../recorde
 import { createTestWorld } from '../../../sim/test-world.ts';
 import { parsed, assertUnparsable } from '../../../clients/command-results.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../../../src/clients/proxmox/pvesh.ts';
-import { findFailureCause } from '../../../../src/clients/core/failure-cause.ts';
+import { findFailureCauseInLog } from '../../../../src/clients/core/failure-cause.ts';
 import { classifyGuestCommandFailure, type GuestCommandFailureKind } from '../../../../src/clients/proxmox/guests/qm-pct.ts';
 
 const recorded = readRecording('pve-9.2', 'pmxcfs-version').stdout;
@@ -105,14 +105,14 @@ const refusals: readonly [name: string, refusal: GuestCommandFailureKind, cause:
 for (const [name, refusal, cause] of refusals)
   test(`the recording ${name} must be told by its cause`, () => {
     const { stdout, stderr } = readRecording('pve-9.2-unread', name);
-    assert.deepEqual([classifyGuestCommandFailure(stdout + stderr), findFailureCause(stdout + stderr)], [refusal, cause]);
+    assert.deepEqual([classifyGuestCommandFailure(stdout + stderr), findFailureCauseInLog(stdout + stderr)], [refusal, cause]);
   });
 
 test('no recorded migration that failed must be told as one that failed', () => {
   const failed = readRecordings('pve-9.2-unread').filter(({ command, exitCode }) => / migrate /.test(command) && exitCode !== 0);
   assert.ok(failed.length > 10);
   for (const { name, stdout, stderr } of failed) {
-    const cause = findFailureCause(stdout + stderr);
+    const cause = findFailureCauseInLog(stdout + stderr);
     assert.doesNotMatch(cause, /migration (aborted|problems|finished)|check log|^\d{4}-|ERROR/, name);
   }
 });

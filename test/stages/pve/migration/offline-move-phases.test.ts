@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
-import { findNodeWhereStartFailed, findFallbackNode } from '../../../../src/stages/pve/migration/offline-move-phases.ts';
+import { findNodeWhereStartFailed, findFallbackNodeAfterFailedStart } from '../../../../src/stages/pve/migration/offline-move-phases.ts';
 
 /** Builds moves from descriptions such as `halt pve2` or `offline-migration pve2 pve3`, each with its result. */
 function moves(...operations: readonly (readonly [words: string, end: 'arrived' | 'stayed' | 'never-ran'])[]): readonly GuestMove[] {
@@ -52,7 +52,7 @@ const cases: readonly (readonly [title: string, done: readonly GuestMove[], on: 
     undefined,
   ],
 ];
-for (const [title, done, on, expected] of cases) test(title, () => assert.equal(findFallbackNode(done, on, 2), expected));
+for (const [title, done, on, expected] of cases) test(title, () => assert.equal(findFallbackNodeAfterFailedStart(done, on, 2), expected));
 
 test('names the node where a start failed, until the guest leaves again', () => {
   assert.equal(findNodeWhereStartFailed(moves(...back)), undefined);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '../../../../src/model/plan/plan.ts';
 import { guest } from '../../../builders.ts';
-import { listPendingCapacityMoves } from '../../../../src/stages/pve/migration/reserved-capacity.ts';
+import { listPendingMovesToFreeCapacity } from '../../../../src/stages/pve/migration/reserved-capacity.ts';
 
 const small = guest(111, { node: 'pve1' });
 const plan = {
@@ -10,7 +10,7 @@ const plan = {
 } as unknown as Plan;
 
 const asked = (...refused: readonly number[]) =>
-  listPendingCapacityMoves('pve2', [small], { plan }, (vmid) => refused.includes(vmid)).map(({ guest: { vmid } }) => vmid);
+  listPendingMovesToFreeCapacity('pve2', [small], { plan }, (vmid) => refused.includes(vmid)).map(({ guest: { vmid } }) => vmid);
 
 test('lists a planned move that frees capacity', () => assert.deepEqual(asked(), [111]));
 
@@ -18,6 +18,6 @@ test('skips a guest whose move has failed', () => assert.deepEqual(asked(111), [
 
 test('skips a guest that is not where the plan expects it', () =>
   assert.deepEqual(
-    listPendingCapacityMoves('pve2', [guest(111, { node: 'pve3' })], { plan }, () => false),
+    listPendingMovesToFreeCapacity('pve2', [guest(111, { node: 'pve3' })], { plan }, () => false),
     [],
   ));

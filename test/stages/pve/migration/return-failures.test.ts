@@ -2,16 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   listFailedGuestStarts,
-  decideAfterReturnFailure,
-  type ReturnFailure,
-  type ReturnFailureAction,
+  chooseActionAfterFailedGuestReturn,
+  type GuestReturnFailure,
+  type GuestReturnFailureAction,
 } from '../../../../src/stages/pve/migration/return-failures.ts';
 import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
 
 const attempts = 2;
 const closed = 'ssh: connect to host 192.0.2.13 port 22: No route to host';
 
-const cases: readonly [title: string, refusal: Partial<ReturnFailure> & Pick<ReturnFailure, 'how'>, next: ReturnFailureAction][] = [
+const cases: readonly [
+  title: string,
+  refusal: Partial<GuestReturnFailure> & Pick<GuestReturnFailure, 'how'>,
+  next: GuestReturnFailureAction,
+][] = [
   ['retries a failed start at once', { how: 'start' }, 'at-once'],
   ['retries a start later, because the disks may not be available yet', { how: 'start', failures: 2 }, 'later'],
   ['gives up on a guest that never starts', { how: 'start', failures: 7 }, 'stays'],
@@ -25,7 +29,7 @@ const cases: readonly [title: string, refusal: Partial<ReturnFailure> & Pick<Ret
 ];
 for (const [title, refusal, next] of cases)
   test(title, () =>
-    assert.equal(decideAfterReturnFailure({ begun: true, why: 'x', failures: 1, wasMoved: false, ...refusal }, attempts), next),
+    assert.equal(chooseActionAfterFailedGuestReturn({ begun: true, why: 'x', failures: 1, wasMoved: false, ...refusal }, attempts), next),
   );
 
 const start: GuestMove = {

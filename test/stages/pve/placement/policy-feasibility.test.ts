@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
-import { listFeasiblePolicies } from '../../../../src/stages/pve/placement/policy-feasibility.ts';
+import { listFeasibleGuestPolicies } from '../../../../src/stages/pve/placement/policy-feasibility.ts';
 import { guestPolicies } from '../../../../src/model/guests/evacuation-method.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import { config, guest, ha, service, clusterState, takenAtMs, volume } from '../../../builders.ts';
@@ -30,5 +30,5 @@ const cases: readonly (readonly [obligation: string, who: GuestFacts, advice: st
 for (const [obligation, who, expected] of cases)
   test(obligation, () => {
     const seen = clusterState({ guests: [who], ...(who.ha === undefined ? {} : { ha: knownValue(ha([service('vm:101', 'pve1')])) }) });
-    assert.equal(listFeasiblePolicies(guestPolicies, [who], seen, config()).join(', '), expected);
+    assert.equal(listFeasibleGuestPolicies(guestPolicies, [who], seen, config()).join(', '), expected);
   });

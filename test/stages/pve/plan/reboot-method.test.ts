@@ -1,7 +1,7 @@
 /** Tests when a soft reboot or a quick boot is chosen, and when a normal reboot is required. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HostFacts, FastRestartFacts } from '../../../../src/model/cluster/node.ts';
+import type { HostFacts, FastRebootFacts } from '../../../../src/model/cluster/node.ts';
 import { emptyPackageSet, type PackageSet } from '../../../../src/model/packages/package-set.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
@@ -9,7 +9,7 @@ import { getConfiguredRebootMethod } from '../../../../src/stages/pve/discovery/
 import { chooseRebootMethod, findKexecBlocker, findSoftRebootBlocker } from '../../../../src/stages/pve/plan/reboot-method.ts';
 import { config, guest, node, clusterState } from '../../../builders.ts';
 
-const safe: FastRestartFacts = {
+const safe: FastRebootFacts = {
   isCounted: knownValue(true),
   watchdogStays: knownValue(false),
   newNetwork: knownValue(false),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
-import { listFinalGuestProblems, listFinalGuestRemarks } from '../../../../src/model/guests/final-guest-state.ts';
-import type { Plan, PlannedMove } from '../../../../src/model/plan/plan.ts';
+import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../../../../src/model/guests/final-guest-state.ts';
+import type { Plan, PlannedGuestMigration } from '../../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import { renderHtmlReport } from '../../../../src/report/html/html-report.ts';
 import { formatRunReport } from '../../../../src/report/run-report/text-report.ts';
@@ -13,7 +13,7 @@ import { guest } from '../../../builders.ts';
 import { toJournalEntries, track, untilFinished } from '../../../report/run-fixtures.ts';
 
 const title = 'vm 101';
-const move: PlannedMove = { vmid: 101, title, from: 'pve1', to: 'pve2', bytes: 0 };
+const move: PlannedGuestMigration = { vmid: 101, title, from: 'pve1', to: 'pve2', bytes: 0 };
 const plan: Plan = {
   takenAtMs: 0,
   tracks: [track('pve1', { guests: [{ vmid: 101, title, way: 'live-migration' }], out: [move], back: [] })],
@@ -106,16 +106,16 @@ const after = {
 test('takes a placement by the HA manager for a remark, whatever its wording', () => {
   const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
   const state = { elsewhere: [guest], oldQemu: [] };
-  assert.deepEqual(listFinalGuestProblems(state, []), []);
-  assert.deepEqual(listFinalGuestRemarks(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
+  assert.deepEqual(listPostRunGuestProblems(state, []), []);
+  assert.deepEqual(listPostRunGuestRemarks(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
 });
 
 test('separates problems from remarks', () => {
-  assert.deepEqual(listFinalGuestProblems(after, []), [
+  assert.deepEqual(listPostRunGuestProblems(after, []), [
     'vm 101 (web) is on pve2 and not on pve1: pve1: it is on hold',
     'some guests could not be checked: pve4: no route',
   ]);
-  assert.deepEqual(listFinalGuestRemarks(after), [
+  assert.deepEqual(listPostRunGuestRemarks(after), [
     'vm 102 (db) is on pve3 and not on pve2: the HA manager has it there',
     'still on the old QEMU: vm 103 (mail) on pve3',
   ]);
@@ -123,7 +123,7 @@ test('separates problems from remarks', () => {
 
 test('omits a guest whose temporary change is already reported', () => {
   const loan = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (web)', home: 'pve1', to: 'pve2' } as const;
-  assert.deepEqual(listFinalGuestProblems({ ...after, unseen: 'pve4: no route' }, [loan]), [
+  assert.deepEqual(listPostRunGuestProblems({ ...after, unseen: 'pve4: no route' }, [loan]), [
     'some guests could not be checked: pve4: no route',
   ]);
 });

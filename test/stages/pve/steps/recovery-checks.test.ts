@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ClusterResources } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import type { CephFacts } from '../../../../src/model/cluster/cluster-state.ts';
-import type { NodeBaseline } from '../../../../src/model/plan/step.ts';
+import type { NodeHealthBaseline } from '../../../../src/model/plan/step.ts';
 import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import {
@@ -11,7 +11,7 @@ import {
   listHaRecoveryProblems,
   countResilveringPools,
   estimateGuestAutostartMs,
-  isAutostartRunning,
+  isGuestAutostartRunning,
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
   listNewKernelErrors,
@@ -20,7 +20,7 @@ import {
 } from '../../../../src/stages/pve/steps/recovery-checks.ts';
 import { guest as buildGuest, ha, quorum, node, service, pveServiceNames, storage } from '../../../builders.ts';
 
-const before: NodeBaseline = {
+const before: NodeHealthBaseline = {
   bootId: 'before',
   failedUnits: ['old.service'],
   activeServices: pveServiceNames,
@@ -81,11 +81,11 @@ for (const name of Object.keys(inside) as (keyof NodeHealthReadings)[])
 
 test('detects that pve-guests is still starting guests', () => {
   const withState = (state: string) => ({ ...inside, services: knownValue({ ...services, 'pve-guests': state }) });
-  assert.equal(isAutostartRunning(before, withState('activating')), true);
-  assert.equal(isAutostartRunning(before, withState('active')), false);
-  assert.equal(isAutostartRunning(before, withState('failed')), false);
-  assert.equal(isAutostartRunning({ ...before, activeServices: [] }, withState('activating')), false);
-  assert.equal(isAutostartRunning(before, { ...inside, services: unknownValue('no answer') }), false);
+  assert.equal(isGuestAutostartRunning(before, withState('activating')), true);
+  assert.equal(isGuestAutostartRunning(before, withState('active')), false);
+  assert.equal(isGuestAutostartRunning(before, withState('failed')), false);
+  assert.equal(isGuestAutostartRunning({ ...before, activeServices: [] }, withState('activating')), false);
+  assert.equal(isGuestAutostartRunning(before, { ...inside, services: unknownValue('no answer') }), false);
 });
 
 test('adds up the start delays of the onboot guests of the node', () => {

@@ -4,10 +4,10 @@ import type { CephFacts } from '../../../../model/cluster/cluster-state.ts';
 import { compareVersions } from '../../../../model/packages/version.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import {
-  unknownFinding,
-  getEvacuationSeverity,
+  buildUnreadableFactFinding,
+  getDrainObstacleSeverity,
   type PreflightCheck,
-  type CheckContext,
+  type PreflightContext,
   type ReachableNode,
   type FindingDraft,
   type CheckResult,
@@ -81,13 +81,13 @@ const harmlessFlags: readonly string[] = ['noout', 'noscrub', 'nodeep-scrub', 'n
 
 export const checkCeph: PreflightCheck = (context) => {
   const { ceph } = context.cluster;
-  if (!ceph.known) return unknownFinding('cluster', 'the health of Ceph is unknown', ceph.why);
+  if (!ceph.known) return buildUnreadableFactFinding('cluster', 'the health of Ceph is unknown', ceph.why);
   return ceph.value.kind === 'absent' ? [] : checkCephHealth(ceph.value, context);
 };
 
 type PresentCeph = CephFacts & { readonly kind: 'present' };
 
-function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly FindingDraft[] {
+function checkCephHealth(ceph: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
   const findings: FindingDraft[] = [];
   const addBlocker = (what: string, seen: string, next: string): void =>
     void findings.push({ severity: 'blocker', subject: 'cluster', what, seen, next });
@@ -99,7 +99,7 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
       'see ceph health detail, and fix the error before any node reboots',
     );
   else if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(ceph.health))
-    findings.push(unknownFinding('cluster', 'the health of Ceph is unknown', `unrecognised health status: ${ceph.health}`));
+    findings.push(buildUnreadableFactFinding('cluster', 'the health of Ceph is unknown', `unrecognised health status: ${ceph.health}`));
   if (ceph.osdsUp < ceph.osds)
     addBlocker(
       `${pluralize(ceph.osds - ceph.osdsUp, 'OSD')} of Ceph ${ceph.osds - ceph.osdsUp === 1 ? 'is' : 'are'} down`,
@@ -166,7 +166,7 @@ function listBlockingFlags({ flags = [] }: PresentCeph): readonly string[] {
  * OSDs are matched to nodes by their host bucket in the CRUSH tree, which normally has the node's name. OSDs in a bucket with another name
  * may belong to this node, and the run would not check whether they can be stopped.
  */
-function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckContext): readonly FindingDraft[] {
+function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
   const nodes = context.cluster.nodes.map(({ name }) => name);
   const unmatchedHosts = Object.entries(osdsByHost).flatMap(([host, osds]) => (osds.length > 0 && !nodes.includes(host) ? [host] : []));
   if (unmatchedHosts.length === 0) return [];
@@ -178,7 +178,12 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckCon
       : unmatchedHosts;
     if (candidates.length === 0) return [];
     const seen = `the CRUSH tree has OSDs under ${formatList(candidates)}, which is not a node of this cluster${hasOwnOsds ? '' : `, and none under ${name}`}`;
-    return unknownFinding(name, `cannot tell which OSDs are on ${name}`, seen, context.willEvacuate(name) ? 'unknown' : 'warning');
+    return buildUnreadableFactFinding(
+      name,
+      `cannot tell which OSDs are on ${name}`,
+      seen,
+      context.willEvacuate(name) ? 'unknown' : 'warning',
+    );
   });
 }
 
@@ -186,10 +191,10 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckCon
  * Checks that Ceph keeps its monitor quorum and a manager while a node is down. Ceph stops without that quorum, and its health cannot be
  * read without a manager.
  */
-function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: CheckContext): readonly FindingDraft[] {
+function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
   return context.checkedNodes.flatMap(({ name }): readonly FindingDraft[] => {
     const toFinding = (what: string, seen: string, next: string): FindingDraft => ({
-      severity: getEvacuationSeverity(name, context),
+      severity: getDrainObstacleSeverity(name, context),
       subject: name,
       what,
       seen,
@@ -223,7 +228,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
  * Reports outdated daemons that this run will not upgrade and restart. All Ceph packages on a node come from one repository, so the version
  * of ceph-common stands for all of them. The check runs only at the start, because the run itself makes the versions differ.
  */
-function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckResult {
+function checkOutdatedDaemons(ceph: PresentCeph, context: PreflightContext): CheckResult {
   if (!ceph.checks.includes('DAEMON_OLD_VERSION') || context.scope.when !== 'start') return [];
   const hosts = context.allHosts.filter(({ node }) => runsCephDaemon(node, ceph)).map((host) => forecastCephVersion(host, context));
   const newest = hosts.map(({ version }) => version).reduce((a, b) => (compareVersions(a, b) < 0 ? b : a), '');
@@ -263,7 +268,7 @@ interface CephForecast {
   readonly restart: 'comes' | 'wanted' | 'needless';
 }
 
-function forecastCephVersion({ node, facts }: ReachableNode, { hosts, cluster, config }: CheckContext): CephForecast {
+function forecastCephVersion({ node, facts }: ReachableNode, { hosts, cluster, config }: PreflightContext): CephForecast {
   const installed = facts.versions.known ? facts.versions.value['ceph-common'] : undefined;
   const patched = hosts.some((host) => host.node === node);
   const pending = patched && facts.pending.known ? facts.pending.value.changes.find(({ name }) => name === 'ceph-common') : undefined;

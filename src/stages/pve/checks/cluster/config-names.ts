@@ -6,11 +6,11 @@ import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import type { Config } from '../../../../config/schema.ts';
 import { needsEvacuation } from '../../../../model/guests/guest.ts';
-import { needsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import type { PreflightCheck, CheckScope, FindingDraft, CheckResult } from '../check-context.ts';
+import type { PreflightCheck, PreflightScope, FindingDraft, CheckResult } from '../check-context.ts';
 
-export const checkConfigNames: PreflightCheck = ({ cluster, config, scope }) => {
+export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, config, scope }) => {
   const nodes = cluster.nodes.map((node) => node.name);
   const excluded = config.excluded_nodes
     .map((name, index) => ({ name, path: ['excluded_nodes', String(index)] }))
@@ -48,7 +48,7 @@ export const checkConfigNames: PreflightCheck = ({ cluster, config, scope }) => 
 };
 
 /** A policy for a nonexistent guest may be a mistyped VMID. */
-function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, scope: CheckScope): readonly FindingDraft[] {
+function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, scope: PreflightScope): readonly FindingDraft[] {
   if (!guests.known) return [];
   const existingVmids = new Set(guests.value.map((guest) => String(guest.vmid)));
   return Object.keys(config.guests.by_vmid)
@@ -73,7 +73,7 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult 
   const { nodes, guests } = cluster;
   if (!guests.known || nodes.length < 2) return [];
   const sizes = guests.value.flatMap((guest) =>
-    needsEvacuation(guest) && guest.memoryBytes.known && needsTargetNode(chooseEvacuationMethod(guest, cluster, config))
+    needsEvacuation(guest) && guest.memoryBytes.known && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config))
       ? [guest.memoryBytes.value]
       : [],
   );

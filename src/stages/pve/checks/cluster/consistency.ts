@@ -1,7 +1,13 @@
 /** Checks that all nodes agree on the Proxmox VE release, the time and the corosync configuration. */
 import { extractPveVersion } from '../../../../model/guests/migration-obstacles.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
-import { unknownFinding, type PreflightCheck, type FindingDraft, type CheckContext, type CheckResult } from '../check-context.ts';
+import {
+  buildUnreadableFactFinding,
+  type PreflightCheck,
+  type FindingDraft,
+  type PreflightContext,
+  type CheckResult,
+} from '../check-context.ts';
 import { formatList, formatDuration } from '../../../../model/text/format.ts';
 import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
 
@@ -10,7 +16,9 @@ const minSupportedMajor = 8;
 /** Requires Proxmox VE 8 or newer and the same major release on all nodes, because proxroll does not upgrade across releases. */
 export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => {
   const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.pveVersion.known ? [] : [unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
+    facts.pveVersion.known
+      ? []
+      : [buildUnreadableFactFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
   );
   const versions = allHosts.flatMap(({ node, facts }) =>
     facts.pveVersion.known ? [{ node, version: extractPveVersion(facts.pveVersion.value) }] : [],
@@ -18,7 +26,7 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
   const unparsable = versions
     .filter(({ version }) => getMajorVersion(version) === undefined)
     .map(({ node, version }) =>
-      unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, `unrecognised version: ${version}`),
+      buildUnreadableFactFinding(node, `the version of Proxmox VE on ${node} is unknown`, `unrecognised version: ${version}`),
     );
   const unsupported = versions
     .filter(({ version }) => (getMajorVersion(version) ?? minSupportedMajor) < minSupportedMajor)
@@ -62,7 +70,7 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
 export const checkClocks: PreflightCheck = (context) => {
   const { hosts, allHosts } = context;
   const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.clockOffsetMs.known ? [] : [unknownFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
+    facts.clockOffsetMs.known ? [] : [buildUnreadableFactFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
   );
   const unsynchronised = allHosts.filter(({ facts }) => !facts.clockSynchronised.known || !facts.clockSynchronised.value);
   return [
@@ -80,7 +88,7 @@ export const checkClocks: PreflightCheck = (context) => {
   ].flat();
 };
 
-function checkClockOffset({ allHosts, config, cluster }: CheckContext): CheckResult {
+function checkClockOffset({ allHosts, config, cluster }: PreflightContext): CheckResult {
   if (cluster.membership.kind === 'lone') return [];
   const offsets = allHosts
     .flatMap(({ node, facts }) => (facts.clockOffsetMs.known ? [{ node, ms: facts.clockOffsetMs.value }] : []))
@@ -117,7 +125,7 @@ export const checkCorosyncConfig: PreflightCheck = ({ cluster, allHosts }) => {
   const version = localNodeConfig?.known === true ? localNodeConfig.value.cluster?.version : undefined;
   return allHosts.flatMap(({ node, facts: { corosyncConfig: config } }) => {
     if (config === undefined) return [];
-    if (!config.known) return unknownFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
+    if (!config.known) return buildUnreadableFactFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
     return compareCorosyncConfigs(node, config.value, cluster.ownNode, version);
   });
 };

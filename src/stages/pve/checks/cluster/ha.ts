@@ -1,6 +1,12 @@
 /** Checks that the HA manager is responsive and idle. It must not be moving guests already, and it must react when the run asks it to. */
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../../../model/cluster/cluster-state.ts';
-import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
+import {
+  buildUnreadableFactFinding,
+  type PreflightCheck,
+  type PreflightContext,
+  type FindingDraft,
+  type CheckResult,
+} from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
 
@@ -10,7 +16,7 @@ const staleAfterS = 30;
 export const checkHa: PreflightCheck = (context) => {
   const { ha, membership } = context.cluster;
   if (membership.kind === 'lone') return [];
-  if (!ha.known) return unknownFinding('cluster', 'the state of the HA manager is unknown', ha.why);
+  if (!ha.known) return buildUnreadableFactFinding('cluster', 'the state of the HA manager is unknown', ha.why);
   if (ha.value.kind === 'unused') return [];
   const activeHa = ha.value;
   // Without active services, the master and the LRMs may go idle and stop updating their timestamps.
@@ -35,7 +41,11 @@ function checkHaMaster(ha: ActiveHa): CheckResult {
       next,
     };
   if (ha.masterAgeS === undefined)
-    return unknownFinding('cluster', `cannot tell when the HA master ${ha.master} last reported`, 'its status has no timestamp');
+    return buildUnreadableFactFinding(
+      'cluster',
+      `cannot tell when the HA master ${ha.master} last reported`,
+      'its status has no timestamp',
+    );
   if (ha.masterAgeS <= staleAfterS) return [];
   return {
     severity: 'blocker',
@@ -50,12 +60,12 @@ function checkHaNode(
   name: string,
   node: HaNodeFacts | undefined,
   hasActiveServices: boolean,
-  context: CheckContext,
+  context: PreflightContext,
 ): readonly FindingDraft[] {
   if (node === undefined)
     return !hasActiveServices
       ? []
-      : [unknownFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
+      : [buildUnreadableFactFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
   const toBlocker = (what: string, seen: string, next: string): readonly FindingDraft[] => [
     { severity: 'blocker', subject: name, what, seen, next },
   ];
@@ -112,7 +122,7 @@ const transitionalStates = [
 ];
 const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
 
-function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckContext): CheckResult {
+function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: PreflightContext): CheckResult {
   const { sid, node, state, target, failback } = service;
   // `maintenanceNode` is the node that the service left for maintenance. The HA manager records it even if the service will not return.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;

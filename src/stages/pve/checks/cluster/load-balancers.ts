@@ -1,11 +1,11 @@
 /** Checks that neither ProxLB nor the HA manager's own balancer moves guests during the run. */
 import { isHaRebalanceEnabled, withHaRebalanceDisabled } from '../../clients/ha-scheduler.ts';
-import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
+import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
 
 export const checkLoadBalancers: PreflightCheck = (context) => [checkProxlbService(context), checkHaRebalancing(context)].flat();
 
 /** Since Proxmox VE 9.2, the HA manager can rebalance its guests at any time, even onto a node that has just rebooted. */
-function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: CheckContext): readonly FindingDraft[] {
+function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingDraft[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
   const seen = `crs is ${crs} in datacenter.cfg`;
   const disableCommand = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
@@ -29,7 +29,7 @@ function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: CheckContex
 
 const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { proxlb } }) => {
-    if (!proxlb.known) return unknownFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
+    if (!proxlb.known) return buildUnreadableFactFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
     if (!proxlb.value) return [];
     const seen = 'proxlb.service is active';
     if (!config.deactivate_proxlb)

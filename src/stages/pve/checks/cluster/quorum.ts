@@ -6,10 +6,10 @@ import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../
 import type { QuorumFacts } from '../../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import {
-  unknownFinding,
-  getEvacuationSeverity,
+  buildUnreadableFactFinding,
+  getDrainObstacleSeverity,
   type PreflightCheck,
-  type CheckContext,
+  type PreflightContext,
   type FindingDraft,
   type CheckResult,
 } from '../check-context.ts';
@@ -19,7 +19,8 @@ export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone') return [];
   if (membership.unheard !== undefined) return describeIsolatedNode(membership.unheard, context);
-  if (!membership.quorum.known) return unknownFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
+  if (!membership.quorum.known)
+    return buildUnreadableFactFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
   const quorum = membership.quorum.value;
   if (!quorum.quorate)
     return {
@@ -36,7 +37,7 @@ export const checkQuorum: PreflightCheck = (context) => {
   return [losses, checkQuorumMargin(quorum, context)].flat();
 };
 
-function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: CheckContext): FindingDraft {
+function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: PreflightContext): FindingDraft {
   const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
   // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
   const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
@@ -61,7 +62,7 @@ function describeUnreliableQdevice(seen: string): FindingDraft {
 }
 
 /** Finds the guest that runs the quorum device, if that guest stops when this node reboots. */
-function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { config, cluster }: CheckContext): GuestFacts | undefined {
+function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { config, cluster }: PreflightContext): GuestFacts | undefined {
   if (qdevice.kind === 'none' || qdevice.guest === undefined || !cluster.guests.known) return undefined;
   const guest = cluster.guests.value.find(({ vmid }) => vmid === qdevice.guest);
   if (guest?.node !== node || !isKnownToBeRunning(guest)) return undefined;
@@ -70,14 +71,14 @@ function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { conf
 
 const stoppingMethods: readonly EvacuationMethod[] = ['leave', 'shutdown', 'ha-stop'];
 
-function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: CheckContext): CheckResult {
+function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: PreflightContext): CheckResult {
   const { config, cluster } = context;
   const qdeviceGuest = findAffectedQdeviceGuest(node, quorum, context);
   const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node, qdeviceGuest === undefined ? 'stays' : 'goes');
   if (verdict.kind !== 'loses-quorum') return [];
   if (qdeviceGuest !== undefined && assessQuorumWithoutNode(quorum, cluster.nodes, node).kind === 'yes')
     return {
-      severity: getEvacuationSeverity(node, context),
+      severity: getDrainObstacleSeverity(node, context),
       subject: node,
       what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
@@ -85,10 +86,10 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is down`;
-  const severity = getEvacuationSeverity(node, context);
+  const severity = getDrainObstacleSeverity(node, context);
   if (!verdict.pair) return { severity, subject: node, what, seen, next: `bring all nodes and votes back before ${node} reboots` };
   const consequence = 'meanwhile /etc/pve is read-only and no guest can be started or changed';
-  if (!cluster.ha.known) return unknownFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
+  if (!cluster.ha.known) return buildUnreadableFactFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
     return {
       severity,
@@ -117,7 +118,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
  * Reports nodes during whose reboot one more failure would break quorum. This is only informational, because it is true of every healthy
  * three-node cluster.
  */
-function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: CheckContext): CheckResult {
+function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: PreflightContext): CheckResult {
   const withoutMargin = checkedNodes.filter((node) => {
     const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node.name);
     return node.online && verdict.kind === 'yes' && !verdict.survivesOneMore;

@@ -1,7 +1,7 @@
 /** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
 import { getConfiguredWindowStatus } from '../../../../engine/safety/time-left.ts';
-import { unknownFinding, type PreflightCheck } from '../check-context.ts';
+import { buildUnreadableFactFinding, type PreflightCheck } from '../check-context.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
 import { formatHoldSummary, formatUnholdHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
 import type { HoldFacts } from '../../../../model/cluster/node.ts';
@@ -22,7 +22,7 @@ export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
   const { lock } = cluster;
-  if (!lock.known) return unknownFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
+  if (!lock.known) return buildUnreadableFactFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
   if (lock.value === 'free') {
     if (scope.when === 'start') return [];
     return {
@@ -49,7 +49,8 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
 
 export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
   allHosts.flatMap(({ node, facts: { ourUnits } }) => {
-    if (!ourUnits.known) return unknownFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
+    if (!ourUnits.known)
+      return buildUnreadableFactFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
     const leftoverUnits = ourUnits.value.filter((unit) => ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run));
     if (leftoverUnits.length === 0) return [];
     return {
@@ -70,7 +71,7 @@ function belongsToRun(unit: string, run: string): boolean {
 export const checkHolds: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { hold } }) => {
     if (config.excluded_nodes.includes(node) || (scope.when === 'before-node' && scope.node !== node)) return [];
-    if (!hold.known) return unknownFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
+    if (!hold.known) return buildUnreadableFactFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
     if (hold.value === 'none') return [];
     return {
       severity: 'warning',

@@ -1,5 +1,5 @@
 /** Reports guests that would lose access to their disks while a node reboots or while a guest that serves storage restarts. */
-import { identifyGuest, listStorageConsumers } from '../../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStorageConsumers } from '../../../../gates/dependencies.ts';
 import { forecastStorageOutages, type StorageConsumerOutcome, type StorageOutage } from '../../../../gates/storage-outage.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
 import { formatFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
@@ -7,8 +7,8 @@ import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/gues
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { isHaManagedGuest, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
-import { buildPolicyFix } from '../guests/policy-fixes.ts';
-import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
+import { buildGuestPolicyFix } from '../guests/policy-fixes.ts';
+import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
 
 export const checkStorageServers: PreflightCheck = (context) => {
   const { cluster, config } = context;
@@ -16,7 +16,7 @@ export const checkStorageServers: PreflightCheck = (context) => {
   const unlocated = (leaving.length === 0 ? [] : (cluster.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
     unknownBecause === undefined
       ? []
-      : [unknownFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
+      : [buildUnreadableFactFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
   );
   const outages = leaving.flatMap((node) =>
     forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
@@ -24,7 +24,7 @@ export const checkStorageServers: PreflightCheck = (context) => {
   return [...unlocated, ...outages];
 };
 
-function describeOutage(outage: StorageOutage, node: string, context: CheckContext): readonly FindingDraft[] {
+function describeOutage(outage: StorageOutage, node: string, context: PreflightContext): readonly FindingDraft[] {
   const { provider, moves, storages, consumers } = outage;
   const withFate = (expectedFate: StorageConsumerOutcome) =>
     consumers.filter(({ fate }) => fate === expectedFate).map(({ guest }) => guest);
@@ -59,7 +59,7 @@ function proposeFixes(
   { provider, moves }: StorageOutage,
   stalled: readonly GuestFacts[],
   node: string,
-  context: CheckContext,
+  context: PreflightContext,
 ): readonly SuggestedFix[] {
   const { cluster, config } = context;
   const hasHaGuest = stalled.some((guest) => isHaManagedGuest(guest, cluster));
@@ -70,12 +70,12 @@ function proposeFixes(
   const names = formatShortList(toStop.map(formatGuestTitle));
   return [
     ...(canStopAll && toStop.length > 0
-      ? [buildPolicyFix(`let proxroll shut down ${names} while ${node} reboots`, 'shutdown', toStop, context)]
+      ? [buildGuestPolicyFix(`let proxroll shut down ${names} while ${node} reboots`, 'shutdown', toStop, context)]
       : []),
     { how: 'stop those guests before the run, or move their disks to another storage' },
     ...(hasHaGuest
       ? []
-      : [buildPolicyFix('accept that they hang, and that they go down when their own node reboots', 'leave', stalled, context)]),
+      : [buildGuestPolicyFix('accept that they hang, and that they go down when their own node reboots', 'leave', stalled, context)]),
   ];
 }
 
@@ -86,7 +86,7 @@ export function addStorageConsumerWarnings(findings: readonly Finding[], cluster
   return findings.map((finding) => {
     const warnings = (finding.fixes === undefined ? [] : (finding.guests ?? [finding.subject])).flatMap((title) => {
       const guest = guestsByTitle.get(title);
-      const consumers = guest === undefined ? [] : listStorageConsumers(identifyGuest(guest), cluster);
+      const consumers = guest === undefined ? [] : listStorageConsumers(guestToMachineIdentity(guest), cluster);
       return consumers.length === 0
         ? []
         : [`${title} serves the disks of ${formatShortList(consumers.map(formatGuestTitle))}, which cannot run while it is down`];

@@ -5,7 +5,7 @@ import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
-import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
+import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
 
 interface GuestWithoutBackup {
   readonly guest: GuestFacts;
@@ -37,7 +37,7 @@ export const checkBackups: PreflightCheck = (context) => {
   );
 };
 
-function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
+function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingDraft[] {
   if (withoutBackup.length === 0) return [];
   const { cluster, config } = context;
   const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'track';
@@ -54,7 +54,7 @@ function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBack
   ];
 }
 
-function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
+function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingDraft[] {
   const { nodes } = context.cluster;
   const missing = filterByKind('missing', withoutBackup);
   const hasNoLogs = nodes.every(({ host }) => host.answered && host.facts.backups?.known === true && host.facts.backups.value.length === 0);
@@ -73,7 +73,7 @@ function describeMissingBackups(
   withoutBackup: readonly GuestWithoutBackup[],
   subject: string,
   severity: 'blocker' | 'warning',
-  { cluster, config }: CheckContext,
+  { cluster, config }: PreflightContext,
 ): readonly FindingDraft[] {
   if (withoutBackup.length === 0) return [];
   const titles = withoutBackup.map(({ guest }) => formatGuestTitle(guest));
@@ -98,7 +98,7 @@ function describeUnknownBackups(unverified: readonly GuestWithoutBackup[], subje
   const [first] = unverified;
   if (first === undefined) return [];
   const what = `cannot tell whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup`;
-  return [unknownFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
+  return [buildUnreadableFactFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
 }
 
 /** Returns the `vzdump` commands that back up these guests, one for each node. */

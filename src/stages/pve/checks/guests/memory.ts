@@ -2,12 +2,18 @@
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../clients/ha-scheduler.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
-import { findMigrationObstacles, getMigrationOptions, type GuestPlacement } from '../../placement/targets.ts';
+import { findMigrationObstacles, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
 import { planNodeEvacuation } from '../../plan/guest-moves.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';
-import { getNodePlacement } from './placement.ts';
-import { getEvacuationSeverity, type CheckContext, type PreflightCheck, type FindingDraft, type CheckResult } from '../check-context.ts';
+import { getGuestPlacementForDrain } from './placement.ts';
+import {
+  getDrainObstacleSeverity,
+  type PreflightContext,
+  type PreflightCheck,
+  type FindingDraft,
+  type CheckResult,
+} from '../check-context.ts';
 
 export const checkMemoryCapacity: PreflightCheck = (context) => {
   if (context.cluster.membership.kind === 'lone') return [];
@@ -17,7 +23,9 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
   // `sentTo` is the node that the HA manager would pick. If it is set, that node is the problem, not the cluster's total memory.
   if (!isSolvable && moves.sentTo !== undefined) return describeFailedPlan(moves, context);
   const perNodeFindings = context.checkedNodes.flatMap((node) =>
-    isSolvable && context.willEvacuate(node.name) ? [] : describeMemoryShortage(getNodePlacement(node.name, context), node.name, context),
+    isSolvable && context.willEvacuate(node.name)
+      ? []
+      : describeMemoryShortage(getGuestPlacementForDrain(node.name, context), node.name, context),
   );
   return isSolvable || perNodeFindings.some((finding) => finding.subject === moves.node)
     ? perNodeFindings
@@ -27,18 +35,18 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
 type FailedMovePlan = Exclude<MigrationPlanSummary, { kind: 'planned' }>;
 
 /** Plans the moves of the whole run, or only those of the node whose turn is next. */
-function planCheckedMoves({ cluster, config, scope }: CheckContext): MigrationPlanSummary | undefined {
+function planCheckedMoves({ cluster, config, scope }: PreflightContext): MigrationPlanSummary | undefined {
   return scope.when === 'start'
     ? buildClusterPlan(cluster, config, scope.only ?? []).moves
     : planNodeEvacuation(scope.node, cluster, config);
 }
 
 /** Describes a planning failure that the per-node memory totals do not explain. */
-function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: FailedMovePlan, context: CheckContext): FindingDraft {
+function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: FailedMovePlan, context: PreflightContext): FindingDraft {
   const targetObstacles = sentTo === undefined ? [] : listHaTargetObstacles(guests[0], sentTo, context);
   if (sentTo !== undefined && targetObstacles.length > 0)
     return {
-      severity: getEvacuationSeverity(node, context),
+      severity: getDrainObstacleSeverity(node, context),
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       seen: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
@@ -46,14 +54,14 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
     };
   if (sentTo !== undefined)
     return {
-      severity: getEvacuationSeverity(node, context),
+      severity: getDrainObstacleSeverity(node, context),
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
       seen: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
       next: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
     };
   return {
-    severity: getEvacuationSeverity(node, context),
+    severity: getDrainObstacleSeverity(node, context),
     subject: node,
     what:
       kind === 'impossible'
@@ -65,7 +73,7 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
 }
 
 /** Lists the obstacles other than memory on the node that the HA manager would pick. */
-function listHaTargetObstacles(title: string | undefined, sentTo: string, { cluster, config }: CheckContext): readonly string[] {
+function listHaTargetObstacles(title: string | undefined, sentTo: string, { cluster, config }: PreflightContext): readonly string[] {
   const guest = cluster.guests.known ? cluster.guests.value.find((candidate) => formatGuestTitle(candidate) === title) : undefined;
   return guest === undefined
     ? []
@@ -73,14 +81,14 @@ function listHaTargetObstacles(title: string | undefined, sentTo: string, { clus
 }
 
 function describeMemoryShortage(
-  { lackingMemory, capacities, requiredBytes }: GuestPlacement,
+  { lackingMemory, capacities, requiredBytes }: GuestPlacementResult,
   node: string,
-  context: CheckContext,
+  context: PreflightContext,
 ): CheckResult {
   const first = lackingMemory[0];
   if (first === undefined) return [];
   const others = capacities.filter((capacity) => capacity.node !== node);
-  const getBytes = (capacity: GuestPlacement['capacities'][number]): number =>
+  const getBytes = (capacity: GuestPlacementResult['capacities'][number]): number =>
     capacity.capacityBytes.known ? capacity.capacityBytes.value : -Infinity;
   const largestFirst = [...others].sort((a, b) => getBytes(b) - getBytes(a));
   const capacityTexts = largestFirst
@@ -92,7 +100,7 @@ function describeMemoryShortage(
   const unplacedGuests = lackingMemory.map(({ guest, bytes }) => `${formatGuestTitle(guest)} (${formatBytes(bytes)})`);
   const smallestShortage = [...first.missing].sort((a, b) => a.bytes - b.bytes)[0];
   return {
-    severity: getEvacuationSeverity(node, context),
+    severity: getDrainObstacleSeverity(node, context),
     subject: node,
     what: `the guests of ${node} do not fit into the memory of the other nodes`,
     seen:

@@ -12,14 +12,20 @@ import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/gues
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from '../../placement/ha-disk-copies.ts';
 import { findHaRuleObstacles } from '../../../../model/guests/ha-rules.ts';
 import { findReasonsGuestCannotMove } from '../../../../model/guests/migration-obstacles.ts';
-import { findMigrationObstacles, getMigrationOptions, type GuestPlacement } from '../../placement/targets.ts';
+import { findMigrationObstacles, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import { getGuestPolicy, chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
-import { listGuestsToMigrate, getNodePlacement } from './placement.ts';
-import { suggestPolicyFixes } from './policy-fixes.ts';
-import { getEvacuationSeverity, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
+import { listGuestsToMigrate, getGuestPlacementForDrain } from './placement.ts';
+import { suggestGuestPolicyFixes } from './policy-fixes.ts';
+import {
+  getDrainObstacleSeverity,
+  type PreflightCheck,
+  type PreflightContext,
+  type FindingDraft,
+  type CheckResult,
+} from '../check-context.ts';
 import {
   findMissingOptionalPaths,
-  findPathsMissingAtStart,
+  findMissingPathsNeededToStartGuest,
   findPathsOnNoOtherNode,
   findNodeLocalMounts,
   getStorageIdFromPath,
@@ -30,7 +36,7 @@ import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 export const checkGuestMoves: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone' || membership.unheard !== undefined) return [];
-  const nodes = context.checkedNodes.map(({ name }) => ({ name, homeless: getNodePlacement(name, context).unplaceable }));
+  const nodes = context.checkedNodes.map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
   return [
     ...describeUnmovableGuests(
       nodes.flatMap(({ homeless }) => homeless),
@@ -60,11 +66,11 @@ interface UnmovableGuest {
 }
 
 /** Guests that cannot migrate for the same reason are grouped into one finding. */
-function describeUnmovableGuests(unplaceable: GuestPlacement['unplaceable'], context: CheckContext): readonly FindingDraft[] {
+function describeUnmovableGuests(unplaceable: GuestPlacementResult['unplaceable'], context: PreflightContext): readonly FindingDraft[] {
   const groups = new Map<string, [UnmovableGuest, ...UnmovableGuest[]]>();
   for (const entry of unplaceable) {
     const stuck = diagnoseUnmovableGuest(entry, context);
-    const key = stuck.cause === undefined ? `${stuck.guest.vmid}` : `${getEvacuationSeverity(stuck.guest.node, context)} ${stuck.cause}`;
+    const key = stuck.cause === undefined ? `${stuck.guest.vmid}` : `${getDrainObstacleSeverity(stuck.guest.node, context)} ${stuck.cause}`;
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [stuck]);
     else group.push(stuck);
@@ -73,7 +79,7 @@ function describeUnmovableGuests(unplaceable: GuestPlacement['unplaceable'], con
     const [{ guest, cause, seen }] = group;
     const guests = group.map((stuck) => stuck.guest);
     const titles = guests.map(formatGuestTitle);
-    const common = { severity: getEvacuationSeverity(guest.node, context), ...buildFixes(group[0], guests, context) };
+    const common = { severity: getDrainObstacleSeverity(guest.node, context), ...buildFixes(group[0], guests, context) };
     if (titles.length === 1)
       return { ...common, subject: formatGuestTitle(guest), what: `${formatGuestTitle(guest)} cannot be migrated off ${guest.node}`, seen };
     return {
@@ -89,26 +95,26 @@ function describeUnmovableGuests(unplaceable: GuestPlacement['unplaceable'], con
   });
 }
 
-function listLocalStorages(guests: readonly GuestFacts[], { cluster }: CheckContext): readonly string[] {
+function listLocalStorages(guests: readonly GuestFacts[], { cluster }: PreflightContext): readonly string[] {
   return [...new Set(guests.flatMap((guest) => listLocalDisks(guest, cluster).map(({ storage = '' }) => storage)))].sort();
 }
 
 function buildFixes(
   { cause, manualFix }: UnmovableGuest,
   guests: readonly GuestFacts[],
-  context: CheckContext,
+  context: PreflightContext,
 ): Pick<FindingDraft, 'next' | 'fixes'> {
   const manual = manualFix === undefined ? [] : [{ how: manualFix }];
   const fixes =
     cause !== undefined
-      ? [...suggestPolicyFixes(['shutdown', 'migrate-with-disks'], guests, context), ...manual]
-      : [...manual, ...suggestPolicyFixes(manualFix === undefined ? ['restart', 'shutdown'] : ['shutdown'], guests, context)];
+      ? [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], guests, context), ...manual]
+      : [...manual, ...suggestGuestPolicyFixes(manualFix === undefined ? ['restart', 'shutdown'] : ['shutdown'], guests, context)];
   return { next: formatFixes(fixes), fixes };
 }
 
 function diagnoseUnmovableGuest(
-  { guest, refused, lacksDiskSpace }: GuestPlacement['unplaceable'][number],
-  context: CheckContext,
+  { guest, refused, lacksDiskSpace }: GuestPlacementResult['unplaceable'][number],
+  context: PreflightContext,
 ): UnmovableGuest {
   const { cluster, config } = context;
   const ownReasons = findReasonsGuestCannotMove(guest, cluster, getMigrationOptions(guest, cluster, config));
@@ -124,7 +130,7 @@ function diagnoseUnmovableGuest(
  * Reports HA guests whose local disks would be copied although their policy does not allow it. The HA manager copies disks without asking
  * and ignores replicas when it picks a target, so a replica helps only if every possible target has a recent one.
  */
-function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: CheckContext): readonly FindingDraft[] {
+function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: PreflightContext): readonly FindingDraft[] {
   const { cluster, config } = context;
   return guests.flatMap((guest): CheckResult => {
     if (chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') return [];
@@ -138,9 +144,9 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
       lacking.length > 0
         ? `keep a recent replica of it on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`
         : 'move its disks to shared storage';
-    const fixes = [...suggestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: manualFix }];
+    const fixes = [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: manualFix }];
     return {
-      severity: getEvacuationSeverity(node, context),
+      severity: getDrainObstacleSeverity(node, context),
       subject: title,
       what:
         lacking.length > 0
@@ -157,7 +163,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
 }
 
 /** The HA manager picks the node with the highest priority, so an HA rule can steer a guest to its replica. */
-function suggestHaPreference(guest: GuestFacts, { cluster, config }: CheckContext): string {
+function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightContext): string {
   const fresh = cluster.nodes
     .map(({ name }) => name)
     .filter((name) => name !== guest.node && findReplicaObstacles(guest, name, cluster, config.limits).length === 0);
@@ -165,7 +171,7 @@ function suggestHaPreference(guest: GuestFacts, { cluster, config }: CheckContex
 }
 
 /** An older QEMU may reject a VM that was started with a newer one. */
-function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: CheckContext): CheckResult {
+function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
   const risky = guests.filter((guest) => {
     const others = cluster.nodes.filter((other) => other.name !== node).map((other) => other.name);
     const options = getMigrationOptions(guest, cluster, config);
@@ -183,7 +189,7 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
 }
 
 /** Derives from a guest's configuration how the administrator can make it migratable. */
-function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pick<UnmovableGuest, 'cause' | 'manualFix'> {
+function findManualFix(guest: GuestFacts, { cluster, config }: PreflightContext): Pick<UnmovableGuest, 'cause' | 'manualFix'> {
   if (!guest.config.known) return { manualFix: 'find out why its config cannot be read' };
   if (cluster.nodes.some(({ name }) => findHaRuleObstacles(guest, name, cluster).length > 0))
     return { manualFix: 'change its HA rules to allow another node' };
@@ -216,7 +222,7 @@ function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pi
 }
 
 /** If a device is marked optional and the target lacks it, the container starts without it and reports no error. */
-function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: CheckContext): CheckResult {
+function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
   const affected = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingOptionalPaths(guest, target, cluster).length > 0)) return [];
     const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
@@ -238,12 +244,18 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
 }
 
 /** Reports VMs whose target node lacks a file that is read only at startup. Such a VM can be live-migrated, but cannot be started there. */
-function checkFilesNeededAtStart(guests: readonly GuestFacts[], node: string, { cluster, config }: CheckContext): readonly FindingDraft[] {
+function checkFilesNeededAtStart(
+  guests: readonly GuestFacts[],
+  node: string,
+  { cluster, config }: PreflightContext,
+): readonly FindingDraft[] {
   const stuck = guests.flatMap((guest) => {
-    if (!cluster.nodes.some((target) => findPathsMissingAtStart(guest, target, cluster).length > 0)) return [];
+    if (!cluster.nodes.some((target) => findMissingPathsNeededToStartGuest(guest, target, cluster).length > 0)) return [];
     const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
     const targets = cluster.nodes.filter((target) => findMigrationObstacles(guest, target.name, cluster, options).length === 0);
-    const missing = targets.flatMap((target) => findPathsMissingAtStart(guest, target, cluster).map((why) => `${target.name}: ${why}`));
+    const missing = targets.flatMap((target) =>
+      findMissingPathsNeededToStartGuest(guest, target, cluster).map((why) => `${target.name}: ${why}`),
+    );
     return missing.length === 0 ? [] : [{ guest, missing }];
   });
   return stuck.map(({ guest, missing }) => ({

@@ -1,15 +1,15 @@
 /** Computes where the guests of a node would be migrated now. The migration check and the memory check share the result. */
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
-import { placeGuests, type GuestPlacement } from '../../placement/targets.ts';
-import { needsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { placeGuests, type GuestPlacementResult } from '../../placement/targets.ts';
+import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
-import type { CheckContext } from '../check-context.ts';
+import type { PreflightContext } from '../check-context.ts';
 
 // Placement is the most expensive part of the checks, and two checks need it. The cache never changes a result.
-const placementCache = new WeakMap<CheckContext, Map<string, GuestPlacement>>();
+const placementCache = new WeakMap<PreflightContext, Map<string, GuestPlacementResult>>();
 
-export function getNodePlacement(node: string, context: CheckContext): GuestPlacement {
-  const byNode = placementCache.get(context) ?? new Map<string, GuestPlacement>();
+export function getGuestPlacementForDrain(node: string, context: PreflightContext): GuestPlacementResult {
+  const byNode = placementCache.get(context) ?? new Map<string, GuestPlacementResult>();
   placementCache.set(context, byNode);
   const result = byNode.get(node) ?? computePlacement(node, context);
   byNode.set(node, result);
@@ -20,13 +20,14 @@ export function getNodePlacement(node: string, context: CheckContext): GuestPlac
  * Lists the guests that proxroll or the HA manager would migrate. It omits guests that are locked or in an abnormal or unknown state,
  * which other checks report.
  */
-export function listGuestsToMigrate(node: string, { cluster, config }: CheckContext): readonly GuestFacts[] {
+export function listGuestsToMigrate(node: string, { cluster, config }: PreflightContext): readonly GuestFacts[] {
   return listActiveGuests(cluster, node).filter(
-    (guest) => canBePlaced(guest) && guest.ha?.requested !== 'stopped' && needsTargetNode(chooseEvacuationMethod(guest, cluster, config)),
+    (guest) =>
+      canBePlaced(guest) && guest.ha?.requested !== 'stopped' && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)),
   );
 }
 
-function computePlacement(node: string, context: CheckContext): GuestPlacement {
+function computePlacement(node: string, context: PreflightContext): GuestPlacementResult {
   const { cluster, config } = context;
   const guests = listGuestsToMigrate(node, context);
   // A drain also tries nodes with an older QEMU. If that migration fails, the guest keeps running on its node.

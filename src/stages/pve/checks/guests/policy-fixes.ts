@@ -6,8 +6,8 @@ import type { SuggestedFix } from '../../../../model/run/finding.ts';
 import { needsEvacuation, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, getGuestPolicyConfigPath, type GuestPolicy } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { canEvacuateWithPolicy, listFeasiblePolicies } from '../../placement/policy-feasibility.ts';
-import type { CheckContext } from '../check-context.ts';
+import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../../placement/policy-feasibility.ts';
+import type { PreflightContext } from '../check-context.ts';
 
 const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one: string, several: string]>> = {
   shutdown: ['let proxroll shut it down while its node reboots', 'let proxroll shut them down while their node reboots'],
@@ -18,14 +18,14 @@ const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one
 };
 
 /** Returns one fix for each of the given policies under which none of these guests would block the run. */
-export function suggestPolicyFixes(
+export function suggestGuestPolicyFixes(
   policies: readonly Exclude<GuestPolicy, 'block'>[],
   guests: readonly GuestFacts[],
-  { cluster, config }: Pick<CheckContext, 'cluster' | 'config'>,
+  { cluster, config }: Pick<PreflightContext, 'cluster' | 'config'>,
 ): readonly SuggestedFix[] {
-  return listFeasiblePolicies(policies, guests, cluster, config).map((policy) => {
+  return listFeasibleGuestPolicies(policies, guests, cluster, config).map((policy) => {
     const keys = shouldChangeDefault(guests, cluster, config) ? ['default'] : undefined;
-    const fix = buildPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
+    const fix = buildGuestPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
     return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
   });
 }
@@ -35,11 +35,11 @@ export function suggestPolicyFixes(
  *
  * @param keys The keys below `guests` to set. By default there is one for each guest.
  */
-export function buildPolicyFix(
+export function buildGuestPolicyFix(
   how: string,
   policy: GuestPolicy,
   guests: readonly GuestFacts[],
-  { config }: Pick<CheckContext, 'config'>,
+  { config }: Pick<PreflightContext, 'config'>,
   keys: readonly string[] = guests.filter((guest) => !hasOwnPolicy(guest, config)).map(({ vmid }) => `by_vmid.${vmid}`),
 ): SuggestedFix {
   const lines = keys.length === 0 ? {} : { lines: keys.map((key) => `guests.${key}: ${policy}`) };

@@ -12,8 +12,14 @@ import {
 } from '../../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
-import { suggestPolicyFixes } from './policy-fixes.ts';
-import { getEvacuationSeverity, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
+import { suggestGuestPolicyFixes } from './policy-fixes.ts';
+import {
+  getDrainObstacleSeverity,
+  type PreflightCheck,
+  type PreflightContext,
+  type FindingDraft,
+  type CheckResult,
+} from '../check-context.ts';
 
 export const checkGuestPolicy: PreflightCheck = (context) => {
   const { config, cluster } = context;
@@ -21,7 +27,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
   return context.checkedNodes.flatMap((node) =>
     listActiveGuests(cluster, node.name).flatMap((guest): CheckResult => {
       const toFinding = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingDraft => {
-        const common = { severity: getEvacuationSeverity(node.name, context), subject: formatGuestTitle(guest) };
+        const common = { severity: getDrainObstacleSeverity(node.name, context), subject: formatGuestTitle(guest) };
         return { ...common, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatFixes(fixes), fixes };
       };
       const tags = findConflictingPolicyTags(guest, config);
@@ -31,19 +37,19 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
           formatList(
             tags.map(({ tag, policy: tagPolicy }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${tagPolicy}`),
           ),
-          suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+          suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
         );
       const policy = getGuestPolicy(guest, config);
       if (policy === 'block')
         return toFinding(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
           { how: 'stop it' },
-          ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+          ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
           { how: `add ${node.name} to excluded_nodes` },
         ]);
       if (policy === 'leave' && isHaManagedGuest(guest, cluster))
         return toFinding(`on ${node.name} is an HA resource, so the HA manager would move it despite its policy`, 'its policy is leave', [
           { how: 'remove it from HA' },
-          ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
+          ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
         ]);
       return [];
     }),
@@ -61,13 +67,13 @@ function formatPolicySource(guest: GuestFacts, config: Config): string {
  * A standalone node cannot migrate guests. They are shut down if their policy allows it; otherwise the reboot is left to the
  * administrator.
  */
-function checkStandaloneNode({ config, cluster, hosts }: CheckContext): readonly FindingDraft[] {
+function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): readonly FindingDraft[] {
   if (config.reboot === 'never') return [];
   return hosts.flatMap(({ node, facts }): CheckResult => {
     if (facts.pending.known && listPlannedRebootReasons(facts, facts.pending.value, config).length === 0) return [];
     const staying = listActiveGuests(cluster, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
     if (staying.length === 0) return [];
-    const fixes = suggestPolicyFixes(['shutdown'], staying, { cluster, config });
+    const fixes = suggestGuestPolicyFixes(['shutdown'], staying, { cluster, config });
     const titles = staying.map(formatGuestTitle);
     return {
       severity: 'warning',

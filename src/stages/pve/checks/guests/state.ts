@@ -2,12 +2,12 @@
 import { formatFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
-import { suggestPolicyFixes } from './policy-fixes.ts';
+import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
-  unknownFinding,
-  getEvacuationSeverity,
+  buildUnreadableFactFinding,
+  getDrainObstacleSeverity,
   type PreflightCheck,
-  type CheckContext,
+  type PreflightContext,
   type FindingDraft,
   type CheckResult,
 } from '../check-context.ts';
@@ -25,14 +25,14 @@ export const checkGuestLocks: PreflightCheck = (context) => {
     if (!needsEvacuation(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
       return {
-        severity: getEvacuationSeverity(guest.node, context),
+        severity: getDrainObstacleSeverity(guest.node, context),
         subject: title,
         what: `${title} on ${guest.node} is locked (${guest.lock})`,
         seen: `task ${task.type} holds the lock; ${task.upid}`,
         next: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
-      severity: needsEvacuation(guest) ? getEvacuationSeverity(guest.node, context) : 'warning',
+      severity: needsEvacuation(guest) ? getDrainObstacleSeverity(guest.node, context) : 'warning',
       subject: title,
       what: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
       seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
@@ -43,11 +43,11 @@ export const checkGuestLocks: PreflightCheck = (context) => {
 
 export const checkGuestState: PreflightCheck = (context) => {
   const { guests } = context.cluster;
-  if (!guests.known) return unknownFinding('cluster', 'cannot read the list of guests', guests.why);
+  if (!guests.known) return buildUnreadableFactFinding('cluster', 'cannot read the list of guests', guests.why);
   return guests.value.filter((guest) => !guest.template && isOnCheckedNode(guest, context)).flatMap((guest) => checkGuest(guest, context));
 };
 
-function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
+function checkGuest(guest: GuestFacts, context: PreflightContext): CheckResult {
   const title = formatGuestTitle(guest);
   const isBlocking = context.willEvacuate(guest.node);
   const severity = isBlocking ? 'unknown' : 'warning';
@@ -62,7 +62,7 @@ function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
   const status = guest.status.value;
   if (status.kind === 'odd')
     return {
-      severity: getEvacuationSeverity(guest.node, context),
+      severity: getDrainObstacleSeverity(guest.node, context),
       subject: title,
       what: `${title} on ${guest.node} is neither running nor stopped`,
       seen: `its state is ${status.word}`,
@@ -81,14 +81,14 @@ function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
   ];
 }
 
-function describePausedGuest(guest: GuestFacts, context: CheckContext): FindingDraft {
+function describePausedGuest(guest: GuestFacts, context: PreflightContext): FindingDraft {
   const title = formatGuestTitle(guest);
   const fixes = [
     { how: `on ${guest.node}: qm resume ${guest.vmid}` },
-    ...suggestPolicyFixes(['migrate', 'migrate-with-disks'], [guest], context),
+    ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks'], [guest], context),
   ];
   return {
-    severity: getEvacuationSeverity(guest.node, context),
+    severity: getDrainObstacleSeverity(guest.node, context),
     subject: title,
     what: `${title} on ${guest.node} is paused, and a paused VM cannot be shut down`,
     seen: `its policy is ${getGuestPolicy(guest, context.config)}`,
@@ -97,6 +97,6 @@ function describePausedGuest(guest: GuestFacts, context: CheckContext): FindingD
   };
 }
 
-function isOnCheckedNode(guest: GuestFacts, context: CheckContext): boolean {
+function isOnCheckedNode(guest: GuestFacts, context: PreflightContext): boolean {
   return context.checkedNodes.some((node) => node.name === guest.node);
 }

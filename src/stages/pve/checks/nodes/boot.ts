@@ -1,27 +1,29 @@
 /** Checks whether a node needs a reboot and whether it would boot successfully. */
-import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
+import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
 import { assessBootReadiness, type BootFinding } from '../../../../gates/boot-readiness.ts';
 import { listCurrentRebootReasons, predictRebootReasons, findNewKernel } from '../../plan/reboot-reasons.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { forecastKernelTrial, type KernelTrialForecast } from '../../plan/kernel-trial.ts';
 
 /** Reports unreadable facts that are needed to decide whether a node must reboot and to verify that it did. */
-export const checkBootFacts: PreflightCheck = ({ hosts }) =>
+export const checkBootStateIsReadable: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => [
     ...(facts.bootId.known
       ? []
-      : [unknownFinding(node, `cannot read the boot ID of ${node}, so a reboot could not be verified`, facts.bootId.why)]),
+      : [buildUnreadableFactFinding(node, `cannot read the boot ID of ${node}, so a reboot could not be verified`, facts.bootId.why)]),
     ...(facts.kernel.known
       ? []
-      : [unknownFinding(node, `cannot tell which kernel ${node} runs and which one it would boot`, facts.kernel.why)]),
-    ...(facts.rebootRequired.known ? [] : [unknownFinding(node, `cannot tell whether ${node} needs a reboot`, facts.rebootRequired.why)]),
+      : [buildUnreadableFactFinding(node, `cannot tell which kernel ${node} runs and which one it would boot`, facts.kernel.why)]),
+    ...(facts.rebootRequired.known
+      ? []
+      : [buildUnreadableFactFinding(node, `cannot tell whether ${node} needs a reboot`, facts.rebootRequired.why)]),
   ]);
 
 export const checkBootLoader: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'boot-loader');
 
 export const checkNextBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
 
-function listBootFindings({ hosts, scope, config, willEvacuate }: CheckContext): readonly BootFinding[] {
+function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightContext): readonly BootFinding[] {
   // Nothing more is installed just before the reboot, so pending packages are ignored.
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   return hosts.flatMap(({ node, facts }) => {
@@ -51,7 +53,7 @@ export const checkRebootDue: PreflightCheck = ({ hosts }) =>
   });
 
 /** Reports whether a power cycle would restore the previous kernel if the new one fails to boot. */
-export const checkNewKernel: PreflightCheck = ({ hosts, config }) =>
+export const checkNewKernelFallback: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts }) => {
     const forecast = forecastKernelTrial(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
     return forecast === undefined || config.reboot === 'never' ? [] : [describeKernelOutlook(node, forecast, config.new_kernel)];

@@ -5,7 +5,13 @@
 import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
 import { aptCachePath, findFileSystemForPath } from '../../discovery/node-selectors.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
-import { unknownFinding, type ReachableNode, type PreflightCheck, type CheckScope, type CheckResult } from '../check-context.ts';
+import {
+  buildUnreadableFactFinding,
+  type ReachableNode,
+  type PreflightCheck,
+  type PreflightScope,
+  type CheckResult,
+} from '../check-context.ts';
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
@@ -32,14 +38,15 @@ export const checkAptCacheSpace: PreflightCheck = ({ hosts, scope }) =>
  * Disk space matters only while packages remain to be installed; a reboot needs none. At the start of a run every node counts, because
  * refreshing the package lists may still find updates.
  */
-function mayInstallPackages({ facts }: ReachableNode, scope: CheckScope): boolean {
+function mayInstallPackages({ facts }: ReachableNode, scope: PreflightScope): boolean {
   return scope.when === 'start' || !facts.pending.known || !isEmptyPackageSet(facts.pending.value);
 }
 
 function checkRootUsage({ node, facts }: ReachableNode, limit: number): CheckResult {
-  if (!facts.fileSystems.known) return unknownFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
+  if (!facts.fileSystems.known) return buildUnreadableFactFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
   const root = facts.fileSystems.value.find((row) => row.mountPoint === '/');
-  if (root === undefined || root.totalBytes <= 0) return unknownFinding(node, `free space on ${node} is unknown`, 'df does not list /');
+  if (root === undefined || root.totalBytes <= 0)
+    return buildUnreadableFactFinding(node, `free space on ${node} is unknown`, 'df does not list /');
   const used = ((root.totalBytes - root.freeBytes) / root.totalBytes) * 100;
   if (used <= limit) return [];
   return {

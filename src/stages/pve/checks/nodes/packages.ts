@@ -2,7 +2,13 @@
 import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { findDowngrades, findForbiddenRemovals, findUnexpectedRemovals } from '../../../../model/packages/package-set.ts';
-import { type PreflightCheck, type ReachableNode, type FindingDraft, unknownFinding, type CheckResult } from '../check-context.ts';
+import {
+  type PreflightCheck,
+  type ReachableNode,
+  type FindingDraft,
+  buildUnreadableFactFinding,
+  type CheckResult,
+} from '../check-context.ts';
 
 export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =>
   [
@@ -12,7 +18,7 @@ export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =
 
 function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): CheckResult {
   const { node, facts } = host;
-  if (!facts.pending.known) return unknownFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
+  if (!facts.pending.known) return buildUnreadableFactFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
   return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
 }
 

@@ -1,7 +1,13 @@
 /** Checks that the apt repositories match the node's Debian release, are the same on all nodes, and will not be rejected by apt. */
 import { formatList } from '../../../../model/text/format.ts';
 import type { RepositoryFacts } from '../../../../model/cluster/node.ts';
-import { unknownFinding, type PreflightCheck, type CheckContext, type ReachableNode, type CheckResult } from '../check-context.ts';
+import {
+  buildUnreadableFactFinding,
+  type PreflightCheck,
+  type PreflightContext,
+  type ReachableNode,
+  type CheckResult,
+} from '../check-context.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
 /** These suite names switch to the next Debian release when it is published. The Release file gives their current codename. */
@@ -10,7 +16,8 @@ const releaseAliases = ['oldstable', 'stable', 'testing', 'unstable'];
 export const checkRepositories: PreflightCheck = (context) =>
   context.hosts.flatMap((host) => {
     const { node, facts } = host;
-    if (!facts.repositories.known) return unknownFinding(node, `the repositories of ${node} are unknown`, facts.repositories.why);
+    if (!facts.repositories.known)
+      return buildUnreadableFactFinding(node, `the repositories of ${node} are unknown`, facts.repositories.why);
     return [
       checkDebianRelease(host, facts.repositories.value),
       checkThirdPartyReleases(host, facts.repositories.value),
@@ -25,7 +32,11 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
     const enterprise = facts.repositories.known ? facts.repositories.value.filter(isEnterprise) : [];
     if (enterprise.length === 0 || (facts.subscribed.known && facts.subscribed.value)) return [];
     if (!facts.subscribed.known)
-      return unknownFinding(node, `cannot tell whether ${node} has a subscription for its enterprise repository`, facts.subscribed.why);
+      return buildUnreadableFactFinding(
+        node,
+        `cannot tell whether ${node} has a subscription for its enterprise repository`,
+        facts.subscribed.why,
+      );
     return {
       severity: 'blocker',
       subject: node,
@@ -36,7 +47,7 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
   });
 
 function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
-  if (!facts.codename.known) return unknownFinding(node, `the Debian release of ${node} is unknown`, facts.codename.why);
+  if (!facts.codename.known) return buildUnreadableFactFinding(node, `the Debian release of ${node} is unknown`, facts.codename.why);
   const nodeRelease = facts.codename.value;
   const mismatched = rows.filter((row) => {
     const release = findDebianRelease(resolveSuite(row));
@@ -96,7 +107,7 @@ function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts
 function compareWithReferenceNode(
   { node, facts }: ReachableNode,
   rows: readonly RepositoryFacts[],
-  { allHosts, cluster, config }: CheckContext,
+  { allHosts, cluster, config }: PreflightContext,
 ): CheckResult {
   const peers = allHosts.filter((host) => host.facts.repositories.known && !config.excluded_nodes.includes(host.node));
   const reference = peers.find((host) => host.node === cluster.ownNode) ?? peers[0];

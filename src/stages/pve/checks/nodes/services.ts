@@ -1,6 +1,6 @@
 /** Checks a node's services, failed units and outdated processes. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import { unknownFinding, type PreflightCheck, type CheckResult } from '../check-context.ts';
+import { buildUnreadableFactFinding, type PreflightCheck, type CheckResult } from '../check-context.ts';
 
 /** A node cannot be a cluster member without these services. */
 const clusterServices = ['pve-cluster', 'corosync'];
@@ -10,7 +10,7 @@ const haServices = ['pve-ha-lrm', 'pve-ha-crm'];
 /** Checks that the node's essential services are running. */
 export const checkServices: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { services } }) => {
-    if (!services.known) return unknownFinding(node, `the state of the services of ${node} is unknown`, services.why);
+    if (!services.known) return buildUnreadableFactFinding(node, `the state of the services of ${node} is unknown`, services.why);
     const isStandalone = cluster.membership.kind === 'lone';
     const haUnused = cluster.ha.known && cluster.ha.value.kind === 'unused';
     return Object.entries(services.value).flatMap(([name, state]): CheckResult => {
@@ -47,7 +47,7 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
   );
 
 /** Reports processes whose executables were replaced by an upgrade. This is only informational, because they still work. */
-export const checkReplacedPrograms: PreflightCheck = ({ hosts, cluster }) =>
+export const checkOutdatedProcesses: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { staleProcesses, vmProcesses } }) => {
     if (staleProcesses === undefined || !staleProcesses.known) return [];
     const pids = new Set(staleProcesses.value.map(({ pid }) => pid));

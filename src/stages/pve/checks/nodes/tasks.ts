@@ -1,6 +1,12 @@
 /** Checks for running tasks that a reboot would interrupt. */
 import { formatDuration, pluralize } from '../../../../model/text/format.ts';
-import { unknownFinding, getEvacuationSeverity, type PreflightCheck, type CheckContext, type ReachableNode } from '../check-context.ts';
+import {
+  buildUnreadableFactFinding,
+  getDrainObstacleSeverity,
+  type PreflightCheck,
+  type PreflightContext,
+  type ReachableNode,
+} from '../check-context.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { BackupServerTask } from '../../../../model/cluster/node.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
@@ -10,7 +16,7 @@ export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
 export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
-  if (!cluster.tasks.known) return unknownFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
+  if (!cluster.tasks.known) return buildUnreadableFactFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
   return cluster.tasks.value.map((task) => {
     const isBlocking = checkedNodes.some((node) => node.name === task.node);
     const possibleTarget =
@@ -56,9 +62,14 @@ interface BackupServer {
 export const checkBackupServer: PreflightCheck = (context) =>
   context.hosts.flatMap(({ node, facts }) =>
     listBackupServers({ node, facts }, context).flatMap(({ name, on, tasks }) => {
-      const severity = getEvacuationSeverity(node, context);
+      const severity = getDrainObstacleSeverity(node, context);
       if (!tasks.known) {
-        const finding = unknownFinding(on, `cannot read the tasks of ${name}`, tasks.why, severity === 'blocker' ? 'unknown' : 'warning');
+        const finding = buildUnreadableFactFinding(
+          on,
+          `cannot read the tasks of ${name}`,
+          tasks.why,
+          severity === 'blocker' ? 'unknown' : 'warning',
+        );
         return { ...finding, subject: node };
       }
       if (tasks.value.length === 0) return [];
@@ -83,7 +94,7 @@ export const checkBackupServer: PreflightCheck = (context) =>
 
 function listBackupServers(
   { node, facts: { serverTasks } }: ReachableNode,
-  { cluster: { guests } }: CheckContext,
+  { cluster: { guests } }: PreflightContext,
 ): readonly BackupServer[] {
   const inGuests = (guests.known ? guests.value : []).flatMap((guest): readonly BackupServer[] => {
     if (guest.node !== node || guest.serverTasks === undefined) return [];

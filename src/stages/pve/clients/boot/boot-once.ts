@@ -13,10 +13,10 @@ import { getMajorVersion } from '../../../../model/packages/version.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
 import { parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
-import { rawQuery, isFileNotFound, unparsableOutput, type Query } from '../../../../clients/core/query.ts';
+import { rawQuery, isFileNotFound, createUnparsableOutputError, type Query } from '../../../../clients/core/query.ts';
 
 /** Returns the path of an EFI variable of systemd's Boot Loader Interface. */
-export function getLoaderVariablePath(name: string): string {
+export function getBootLoaderEfiVariablePath(name: string): string {
   return `/sys/firmware/efi/efivars/${name}-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f`;
 }
 
@@ -26,14 +26,14 @@ export function getLoaderVariablePath(name: string): string {
  * @throws CommandFailedError, UnparsableOutputError
  */
 export const supportsOneShotBootQuery: Query<boolean> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getLoaderVariablePath('LoaderFeatures')),
+  readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getBootLoaderEfiVariablePath('LoaderFeatures')),
   (result, source, fail) => {
     if (isFileNotFound(result)) return false;
     if (result.exitCode !== 0) throw fail();
     // The variable has four attribute bytes and then a little-endian 64-bit number. Its fourth bit indicates one-shot support.
     const bytes = result.stdout.trim().split(/\s+/);
     if (bytes.length !== 12 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte)))
-      throw unparsableOutput(source, 'twelve bytes', result.stdout);
+      throw createUnparsableOutputError(source, 'twelve bytes', result.stdout);
     return (parseInt(bytes[4] ?? '', 16) & 0b1000) !== 0;
   },
 );
@@ -43,12 +43,13 @@ export const supportsOneShotBootQuery: Query<boolean> = rawQuery(
  *
  * @throws CommandFailedError
  */
-export const hasLoaderDefaultQuery: Query<boolean> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', getLoaderVariablePath('LoaderEntryDefault')),
+export const hasSystemdBootDefaultEntryQuery: Query<boolean> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', getBootLoaderEfiVariablePath('LoaderEntryDefault')),
   (result, source, fail) => {
     if (isFileNotFound(result)) return false;
     if (result.exitCode !== 0) throw fail();
-    if (result.stdout.trim() !== getLoaderVariablePath('LoaderEntryDefault')) throw unparsableOutput(source, 'the name', result.stdout);
+    if (result.stdout.trim() !== getBootLoaderEfiVariablePath('LoaderEntryDefault'))
+      throw createUnparsableOutputError(source, 'the name', result.stdout);
     return true;
   },
 );
@@ -72,12 +73,12 @@ export const grubMountQuery: Query<MountFacts | 'none'> = rawQuery(
     if (result.exitCode === 1 && result.stdout.trim() === '') return 'none';
     if (result.exitCode !== 0) throw fail();
     const found = parseJsonOutput(findmntSchema, result.stdout, source).filesystems.at(-1);
-    if (found === undefined) throw unparsableOutput(source, 'filesystems', result.stdout);
+    if (found === undefined) throw createUnparsableOutputError(source, 'filesystems', result.stdout);
     return { type: found.fstype, source: found.source, options: found.options };
   },
 );
 
-export interface BootLoaderResults {
+export interface BootLoaderQueryResults {
   readonly loader: QueryResult<BootLoader>;
   readonly knowsOneShot: QueryResult<boolean>;
   readonly ownDefault: QueryResult<boolean>;
@@ -91,7 +92,7 @@ export function assessBootOnceSupport({
   ownDefault,
   grubFolder,
   installed,
-}: BootLoaderResults): QueryResult<BootOnceSupport> {
+}: BootLoaderQueryResults): QueryResult<BootOnceSupport> {
   if (!loader.known) return loader;
   if (!knowsOneShot.known) return knowsOneShot;
   if (knowsOneShot.value) {

@@ -1,7 +1,7 @@
 /** Reads which kernel modules DKMS has built, and which modules are loaded. The output was checked against dkms 3.0.10 and 3.2.2. */
 import { commandTimeoutsMs, readOnlyCommand, splitArgv, type HostShell } from '../../../../clients/core/command.ts';
 import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
-import { runQueries, nonEmptyLines, matchOrThrow, textQuery, type Query } from '../../../../clients/core/query.ts';
+import { runQueries, nonEmptyLines, matchOutputOrThrow, textQuery, type Query } from '../../../../clients/core/query.ts';
 import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../../model/cluster/boot.ts';
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 
@@ -18,7 +18,7 @@ export const dkmsStatusQuery: Query<readonly DkmsBuild[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dkms', 'status'),
   (text, source) =>
     nonEmptyLines(text).map((line) => {
-      const [name, version, kernel, state, remarks] = matchOrThrow(line, statusRow, 'a module', source);
+      const [name, version, kernel, state, remarks] = matchOutputOrThrow(line, statusRow, 'a module', source);
       return {
         name,
         version,
@@ -33,7 +33,7 @@ export const dkmsModulesQuery: Query<DkmsFacts['modules']> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /var/lib/dkms -mindepth 6 -maxdepth 6 -path */module/*.ko* -printf %P\\n')),
   (text, source) =>
     nonEmptyLines(text).map((line) => {
-      const [dkmsName, module] = matchOrThrow(line, /^([^/]+)\/(?:[^/]+\/){3}module\/([^/]+?)\.ko/, 'a module file', source);
+      const [dkmsName, module] = matchOutputOrThrow(line, /^([^/]+)\/(?:[^/]+\/){3}module\/([^/]+?)\.ko/, 'a module file', source);
       return { dkmsName, module };
     }),
 );
@@ -43,7 +43,7 @@ export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/modules'),
   (text, source) =>
     nonEmptyLines(text).flatMap((line) => {
-      const [name, taints] = matchOrThrow(line, /^(\S+) \d+ \S+ \S+ \w+ \w+(?: \((\S*)\))?$/, 'a loaded module', source);
+      const [name, taints] = matchOutputOrThrow(line, /^(\S+) \d+ \S+ \S+ \w+ \w+(?: \((\S*)\))?$/, 'a loaded module', source);
       return taints.includes('O') ? [name] : [];
     }),
 );

@@ -57,14 +57,14 @@ export function mergeKernelErrors(
 }
 
 function parseKernelErrors(text: string): readonly string[] {
-  return [...new Set(nonEmptyLines(redactLikelySecrets(text)).map(maskNumbers))];
+  return [...new Set(nonEmptyLines(redactLikelySecrets(text)).map(maskNumbersInKernelMessage))];
 }
 
 /** This matches PCI and MAC addresses such as `0000:af:00.0`. It accepts `#`, because lines stored by older releases are partly masked. */
 const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
 
 /** Replaces the numbers in a message with `#`. Applying it twice gives the same result. */
-export function maskNumbers(line: string): string {
+export function maskNumbersInKernelMessage(line: string): string {
   return line
     .trim()
     .replace(hardwareAddress, (parts) => (/[\d#]/.test(parts) ? parts.replace(/[^:.]+/g, '#') : parts))

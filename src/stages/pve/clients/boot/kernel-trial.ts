@@ -7,20 +7,20 @@ import type { ShellCommand } from '../../../../ports/shell.ts';
 import {
   readOnlyCommand,
   mutatingCommand,
-  runOrThrow,
-  assertNotOption,
+  runCommandOrThrow,
+  assertNotCliOption,
   commandTimeoutsMs,
   type HostShell,
 } from '../../../../clients/core/command.ts';
-import { grubVariableQuery } from '../../../../clients/linux/grub-default.ts';
-import { getLoaderVariablePath } from './boot-once.ts';
+import { grubEnvVariableQuery } from '../../../../clients/linux/grub-default.ts';
+import { getBootLoaderEfiVariablePath } from './boot-once.ts';
 import {
   rawQuery,
   textQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   runQuery,
   isFileNotFound,
-  type OutputOrigin,
+  type CommandOutputOrigin,
   type Query,
 } from '../../../../clients/core/query.ts';
 
@@ -31,7 +31,7 @@ function refreshCommand(): ShellCommand {
 
 /** @param entry The boot entry, or an empty string to clear it. */
 function oneShotCommand(entry: string): ShellCommand {
-  return mutatingCommand(commandTimeoutsMs.file, 'bootctl', 'set-oneshot', assertNotOption(entry));
+  return mutatingCommand(commandTimeoutsMs.file, 'bootctl', 'set-oneshot', assertNotCliOption(entry));
 }
 
 /** Returns the name that proxmox-boot-tool gives to a kernel's boot entry. */
@@ -45,13 +45,13 @@ export function getSystemdBootEntry(kernel: string): string {
  * @throws CommandFailedError, UnparsableOutputError
  */
 export const oneShotBootEntryQuery: Query<string | 'none'> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getLoaderVariablePath('LoaderEntryOneShot')),
+  readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getBootLoaderEfiVariablePath('LoaderEntryOneShot')),
   (result, source, fail) => {
     if (isFileNotFound(result)) return 'none';
     if (result.exitCode !== 0) throw fail();
     const bytes = result.stdout.trim().split(/\s+/);
     if (bytes.length < 6 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte)))
-      throw unparsableOutput(source, 'the bytes of the EFI variable', result.stdout);
+      throw createUnparsableOutputError(source, 'the bytes of the EFI variable', result.stdout);
     // The variable has four attribute bytes and then a null-terminated UTF-16 string.
     const text = Buffer.from(bytes.slice(4).join(''), 'hex')
       .toString('utf16le')
@@ -65,7 +65,7 @@ export const oneShotBootEntryQuery: Query<string | 'none'> = rawQuery(
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
-export const grubNextEntryQuery: Query<string | 'none'> = grubVariableQuery('next_entry');
+export const grubNextEntryQuery: Query<string | 'none'> = grubEnvVariableQuery('next_entry');
 
 /**
  * Reads the GRUB menu that `update-grub` generates.
@@ -82,14 +82,15 @@ export const grubMenuQuery: Query<ReadonlyMap<string, string>> = textQuery(
  *
  * @throws UnparsableOutputError if the menu has no kernels or does not support one-shot entries.
  */
-export function parseGrubEntries(text: string, source: OutputOrigin): ReadonlyMap<string, string> {
-  if (!/^[ \t]*save_env next_entry$/m.test(text)) throw unparsableOutput(source, 'save_env next_entry', '');
+export function parseGrubEntries(text: string, source: CommandOutputOrigin): ReadonlyMap<string, string> {
+  if (!/^[ \t]*save_env next_entry$/m.test(text)) throw createUnparsableOutputError(source, 'save_env next_entry', '');
   const [, submenu] = /^submenu .*\$menuentry_id_option '(gnulinux-advanced-[^'>]+)'/m.exec(text) ?? [];
   const entries = [...text.matchAll(/^[ \t]+menuentry .*\$menuentry_id_option '(gnulinux-[^'>\n]+)'/gm)].flatMap(([, id = '']) => {
     const [, kernel] = /^gnulinux-(.+)-advanced-./.exec(id) ?? [];
     return kernel === undefined ? [] : [[kernel, id] as const];
   });
-  if (submenu === undefined || entries.length === 0) throw unparsableOutput(source, 'the kernels in the advanced options submenu', '');
+  if (submenu === undefined || entries.length === 0)
+    throw createUnparsableOutputError(source, 'the kernels in the advanced options submenu', '');
   return new Map(entries.map(([kernel, id]) => [kernel, `${submenu}>${id}`]));
 }
 
@@ -113,15 +114,19 @@ export async function isKernelTrialArmed(target: HostShell, { by, kernel }: Kern
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function armKernelTrial(target: HostShell, { by, kernel, before }: KernelTrial): Promise<void> {
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'pin', assertNotOption(before)));
+  await runCommandOrThrow(
+    target,
+    mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'pin', assertNotCliOption(before)),
+  );
   if (by === 'systemd-boot') {
-    await runOrThrow(target, refreshCommand());
-    await runOrThrow(target, oneShotCommand(getSystemdBootEntry(kernel)));
+    await runCommandOrThrow(target, refreshCommand());
+    await runCommandOrThrow(target, oneShotCommand(getSystemdBootEntry(kernel)));
     return;
   }
   const entry = (await runQuery(target, grubMenuQuery)).get(kernel);
-  if (entry === undefined) throw unparsableOutput({ host: target.host.name, command: 'cat /boot/grub/grub.cfg' }, `kernel ${kernel}`, '');
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.dpkg, 'grub-reboot', assertNotOption(entry)));
+  if (entry === undefined)
+    throw createUnparsableOutputError({ host: target.host.name, command: 'cat /boot/grub/grub.cfg' }, `kernel ${kernel}`, '');
+  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.dpkg, 'grub-reboot', assertNotCliOption(entry)));
 }
 
 /**
@@ -131,9 +136,9 @@ export async function armKernelTrial(target: HostShell, { by, kernel, before }: 
  */
 export async function clearOneShotBootEntry(target: HostShell, by: BootOnceLoader): Promise<void> {
   if (by === 'systemd-boot') {
-    if ((await runQuery(target, oneShotBootEntryQuery)) !== 'none') await runOrThrow(target, oneShotCommand(''));
+    if ((await runQuery(target, oneShotBootEntryQuery)) !== 'none') await runCommandOrThrow(target, oneShotCommand(''));
   } else if ((await runQuery(target, grubNextEntryQuery)) !== 'none')
-    await runOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'grub-editenv', '/boot/grub/grubenv', 'unset', 'next_entry'));
+    await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'grub-editenv', '/boot/grub/grubenv', 'unset', 'next_entry'));
 }
 
 /**
@@ -142,6 +147,6 @@ export async function clearOneShotBootEntry(target: HostShell, by: BootOnceLoade
  * @throws CommandFailedError, ShellError
  */
 export async function unpinKernel(target: HostShell, by: BootOnceLoader): Promise<void> {
-  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'unpin'));
-  if (by === 'systemd-boot') await runOrThrow(target, refreshCommand());
+  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'unpin'));
+  if (by === 'systemd-boot') await runCommandOrThrow(target, refreshCommand());
 }

@@ -2,17 +2,23 @@
  * Queries and commands for quick boots. The running kernel starts the next one with kexec, using the boot loader's command line. This
  * skips the firmware, the boot loader and the hardware reset.
  */
-import { mutatingCommand, assertNotOption, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../../clients/core/command.ts';
+import {
+  mutatingCommand,
+  assertNotCliOption,
+  readOnlyCommand,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../../../clients/core/command.ts';
 import {
   rawQuery,
   runQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   textQuery,
   optionalFileQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
-  type OutputOrigin,
+  type CommandOutputOrigin,
 } from '../../../../clients/core/query.ts';
 import type { KernelFacts } from '../../../../model/cluster/node.ts';
 import type { ShellCommand } from '../../../../ports/shell.ts';
@@ -30,7 +36,7 @@ export const kexecUnsafeDriversQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', ...kexecUnsafeDrivers.map((name) => `/sys/module/${name}`)),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
-    return nonEmptyLines(stdout).map((line) => matchOrThrow(line, /^\/sys\/module\/(\w+)$/, 'a module', source)[0]);
+    return nonEmptyLines(stdout).map((line) => matchOutputOrThrow(line, /^\/sys\/module\/(\w+)$/, 'a module', source)[0]);
   },
 );
 
@@ -38,14 +44,14 @@ export const kexecUnsafeDriversQuery: Query<readonly string[]> = rawQuery(
 export const isKernelLockedDownQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/sys/kernel/security/lockdown'),
   false,
-  (text, source) => matchOrThrow(text, /^(?:\w+ )*\[(\w+)\](?: \w+)*\s*$/, 'the kernel lockdown mode', source)[0] !== 'none',
+  (text, source) => matchOutputOrThrow(text, /^(?:\w+ )*\[(\w+)\](?: \w+)*\s*$/, 'the kernel lockdown mode', source)[0] !== 'none',
 );
 
 /** Reads whether kexec is disabled until the next boot or missing from the kernel. */
 export const isKexecDisabledQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/kexec_load_disabled'),
   true,
-  (text, source) => matchOrThrow(text, /^([01])\s*$/, 'whether kexec is disabled', source)[0] === '1',
+  (text, source) => matchOutputOrThrow(text, /^([01])\s*$/, 'whether kexec is disabled', source)[0] === '1',
 );
 
 /**
@@ -54,7 +60,7 @@ export const isKexecDisabledQuery: Query<boolean> = optionalFileQuery(
  */
 export const wasBootedByKexecQuery: Query<boolean> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/bootloader_type'),
-  (text, source) => Number(matchOrThrow(text, /^(\d{1,9})\s*$/, 'the type of the boot loader', source)[0]) >> 4 === 13,
+  (text, source) => Number(matchOutputOrThrow(text, /^(\d{1,9})\s*$/, 'the type of the boot loader', source)[0]) >> 4 === 13,
 );
 
 /**
@@ -77,7 +83,7 @@ const kernelCmdlineQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/kernel/cmdline'),
   (text, source) => {
     const line = text.split('\n', 1)[0]?.trim() ?? '';
-    if (!/(^|\s)root=/.test(line)) throw unparsableOutput(source, 'root=', line);
+    if (!/(^|\s)root=/.test(line)) throw createUnparsableOutputError(source, 'root=', line);
     return line;
   },
 );
@@ -87,21 +93,21 @@ const kernelCmdlineQuery: Query<string> = textQuery(
  *
  * @throws UnparsableOutputError if there is no such entry, or if it contains quotes or variables that GRUB would expand.
  */
-export function parseGrubCommandLine(text: string, kernel: string, source: OutputOrigin): string {
+export function parseGrubCommandLine(text: string, kernel: string, source: CommandOutputOrigin): string {
   for (const line of text.split('\n')) {
     const [command = '', image = '', ...parameters] = line.trim().split(/\s+/);
     if (!/^linux(efi)?$/.test(command) || !image.endsWith(`/vmlinuz-${kernel}`)) continue;
     if (!parameters.some((parameter) => parameter.startsWith('root=')) || /["'$\\]/.test(line))
-      throw unparsableOutput(source, `the command line of ${kernel}`, line);
+      throw createUnparsableOutputError(source, `the command line of ${kernel}`, line);
     return parameters.join(' ');
   }
-  throw unparsableOutput(source, `kernel ${kernel}`, '');
+  throw createUnparsableOutputError(source, `kernel ${kernel}`, '');
 }
 
 /** Reads how many seconds the kernel waits before rebooting after a panic. Zero means never, and a negative value means immediately. */
-export const panicDelayQuery: Query<string> = textQuery(
+export const kernelPanicRebootDelayQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/panic'),
-  (text, source) => matchOrThrow(text, /^(-?\d{1,9})\s*$/, 'the delay after a panic', source)[0],
+  (text, source) => matchOutputOrThrow(text, /^(-?\d{1,9})\s*$/, 'the delay after a panic', source)[0],
 );
 
 /**
@@ -116,7 +122,7 @@ export const panicDelayQuery: Query<string> = textQuery(
  */
 export function buildKexecLoadCommand(kernel: string, commandLine: string, panicDelay: string): ShellCommand {
   const panicOptions = /(^|\s)panic=/.test(commandLine) ? '' : ` panic=30 systemd.set_credential=sysctl.extra:kernel.panic=${panicDelay}`;
-  const release = assertNotOption(kernel);
+  const release = assertNotCliOption(kernel);
   return mutatingCommand(
     commandTimeoutsMs.loader,
     ...(['kexec', '--load', `/boot/vmlinuz-${release}`, `--initrd=/boot/initrd.img-${release}`] as const),
@@ -128,7 +134,7 @@ export function buildKexecLoadCommand(kernel: string, commandLine: string, panic
 export const isKexecLoadedQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/sys/kernel/kexec_loaded'),
   false,
-  (text, source) => matchOrThrow(text, /^([01])\s*$/, 'whether a kernel is loaded', source)[0] === '1',
+  (text, source) => matchOutputOrThrow(text, /^([01])\s*$/, 'whether a kernel is loaded', source)[0] === '1',
 );
 
 /**

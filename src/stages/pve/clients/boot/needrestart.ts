@@ -1,7 +1,7 @@
 /** Uses needrestart to find services that still use replaced libraries, and to check whether newer microcode is pending. */
 import type { HostFacts, NeedrestartFacts } from '../../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
-import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../../../../clients/core/query.ts';
+import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../../../../clients/core/query.ts';
 
 /**
  * In batch mode needrestart restarts nothing. Its kernel status is ignored, because it does not know which kernel Proxmox VE will boot.
@@ -13,7 +13,7 @@ export const needrestartQuery: Query<NeedrestartFacts> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'needrestart', '-b'),
   (text, source) => {
     const lines = nonEmptyLines(text);
-    if (!lines.some((line) => line.startsWith('NEEDRESTART-VER: '))) throw unparsableOutput(source, 'NEEDRESTART-VER', text);
+    if (!lines.some((line) => line.startsWith('NEEDRESTART-VER: '))) throw createUnparsableOutputError(source, 'NEEDRESTART-VER', text);
     const getValues = (key: string) =>
       lines.flatMap((line) => (line.startsWith(`NEEDRESTART-${key}: `) ? [line.slice(key.length + 14)] : []));
     const [state] = getValues('UCSTA');
@@ -38,7 +38,7 @@ export function isCoveredByNeedrestart(name: string): boolean {
 }
 
 /** Returns whether all users of an updated library have restarted, or the CPU already runs the newest microcode. */
-export function isUpdateInEffect(name: string, { restarts }: HostFacts): boolean {
+export function isUpdateActiveWithoutReboot(name: string, { restarts }: HostFacts): boolean {
   if (restarts?.known !== true) return false;
   if (coreLibraryPattern.test(name)) return restarts.value.services.length === 0;
   return microcodePattern.test(name) && restarts.value.microcode === 'current';

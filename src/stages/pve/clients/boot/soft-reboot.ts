@@ -4,10 +4,10 @@ import { parseUnitProperties } from '../../../../clients/linux/systemd.ts';
 import {
   rawQuery,
   nonEmptyLines,
-  matchOrThrow,
+  matchOutputOrThrow,
   textQuery,
   optionalFileQuery,
-  unparsableOutput,
+  createUnparsableOutputError,
   type Query,
 } from '../../../../clients/core/query.ts';
 import type { BlockDevice } from '../../../../model/cluster/boot.ts';
@@ -25,7 +25,7 @@ export const isWatchdogUnstoppableQuery: Query<boolean> = rawQuery(
     if (exitCode > 1) throw fail();
     if (stdout === '') return false;
     // If the `nowayout` file is missing, the watchdog is assumed to be unstoppable.
-    const [, noWayOut] = matchOrThrow(stdout, /^(\d+:\d+)\n([01]?)\s*$/, 'a device and whether it can be switched off', source);
+    const [, noWayOut] = matchOutputOrThrow(stdout, /^(\d+:\d+)\n([01]?)\s*$/, 'a device and whether it can be switched off', source);
     return noWayOut !== '0';
   },
 );
@@ -55,7 +55,7 @@ export const softRebootUnsafeUnitsQuery: Query<readonly string[]> = textQuery(
   ),
   (text, source) =>
     text.split(/\n\s*\n/).flatMap((unit) => {
-      const [id] = matchOrThrow(unit, /^Id=(\S+)$/m, 'Id', source);
+      const [id] = matchOutputOrThrow(unit, /^Id=(\S+)$/m, 'Id', source);
       const { ActiveState: active, Conflicts: conflicts = '' } = parseUnitProperties(unit);
       return active !== 'active' || /\b(shutdown|umount|soft-reboot)\.target\b/.test(conflicts) ? [] : [id];
     }),
@@ -69,9 +69,14 @@ export const blockDevicesQuery: Query<readonly BlockDevice[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'lsblk', '--raw', '--noheadings', '--output', 'NAME,TYPE,MOUNTPOINTS'),
   (text, source) => {
     const rows = nonEmptyLines(text);
-    if (rows.length === 0) throw unparsableOutput(source, 'a block device', text);
+    if (rows.length === 0) throw createUnparsableOutputError(source, 'a block device', text);
     return rows.map((row) => {
-      const [name, type, mountPoints] = matchOrThrow(row, /^(\S{1,200}) ([\w-]{1,40})(?: ((?:[/[]\S*)?))?$/, 'a block device', source);
+      const [name, type, mountPoints] = matchOutputOrThrow(
+        row,
+        /^(\S{1,200}) ([\w-]{1,40})(?: ((?:[/[]\S*)?))?$/,
+        'a block device',
+        source,
+      );
       return { name, type, holdsRoot: mountPoints.split('\\x0a').includes('/') };
     });
   },
@@ -86,9 +91,9 @@ export interface RunningProgram {
 export const runningProgramsQuery: Query<readonly RunningProgram[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-o', 'pid=,ppid=,etimes=,comm='),
   (text, source) => {
-    matchOrThrow(text, /^ *1 /m, 'a process', source);
+    matchOutputOrThrow(text, /^ *1 /m, 'a process', source);
     return nonEmptyLines(text).flatMap((line) => {
-      const [pid, parent, seconds, name] = matchOrThrow(line, /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(.*)$/, 'a process', source);
+      const [pid, parent, seconds, name] = matchOutputOrThrow(line, /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(.*)$/, 'a process', source);
       return pid === '1' || pid === '2' || parent === '2' ? [] : [{ name, forS: Number(seconds) }];
     });
   },

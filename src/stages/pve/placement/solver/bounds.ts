@@ -1,15 +1,15 @@
 /** Computes bounds for a placement problem: the least memory to move, provable shortages, and the result of a greedy placement. */
 import { computeMinBytesMovedTwice } from './node-order.ts';
 import {
-  getGuestBytes,
-  applyMoves,
+  getPlacementGuestBytes,
+  applyPlacementMoves,
   isMovedBackByHa,
-  canMoveTo,
+  canGuestMoveToNode,
   createPlacementState,
   type PlacementMove,
   type PlacementProblem,
   type PlacementState,
-  type PlacementTurn,
+  type NodeDrainMoves,
 } from './problem.ts';
 
 /**
@@ -89,24 +89,24 @@ export function simulateGreedyMoves(
     for (const guest of order(own)) {
       let to: number | undefined;
       for (let target = 0; target < problem.nodes.length; target++)
-        if (target !== node && canMoveTo(guest, target, problem, state))
+        if (target !== node && canGuestMoveToNode(guest, target, problem, state))
           if (to === undefined || (state.freeBytes[target] ?? 0) > (state.freeBytes[to] ?? 0)) to = target;
-      if (to === undefined || (state.freeBytes[to] ?? 0) < getGuestBytes(guest, problem)) {
+      if (to === undefined || (state.freeBytes[to] ?? 0) < getPlacementGuestBytes(guest, problem)) {
         stranded.push(guest);
         continue;
       }
       away.push({ guest, from: node, to });
-      applyMoves(away.slice(-1), problem, state);
-      moved += getGuestBytes(guest, problem);
+      applyPlacementMoves(away.slice(-1), problem, state);
+      moved += getPlacementGuestBytes(guest, problem);
     }
     state.patched[node] = true;
     const back = away.filter(({ guest }) => problem.returns || isMovedBackByHa(guest, problem));
-    applyMoves(
+    applyPlacementMoves(
       back.map(({ guest, from, to }) => ({ guest, from: to, to: from })),
       problem,
       state,
     );
-    moved += back.reduce((sum, { guest }) => sum + getGuestBytes(guest, problem), 0);
+    moved += back.reduce((sum, { guest }) => sum + getPlacementGuestBytes(guest, problem), 0);
   }
   return { movedBytes: moved, stranded };
 }
@@ -120,10 +120,10 @@ export interface FailoverShortage {
 }
 
 /** Returns, for each turn, the node whose failure would cause the largest shortage. Turns that tolerate any failure are omitted. */
-export function findFailoverShortages(problem: PlacementProblem, turns: readonly PlacementTurn[]): readonly FailoverShortage[] {
+export function findFailoverShortages(problem: PlacementProblem, turns: readonly NodeDrainMoves[]): readonly FailoverShortage[] {
   const state = createPlacementState(problem);
   return turns.flatMap(({ node, out, back }) => {
-    applyMoves(out, problem, state);
+    applyPlacementMoves(out, problem, state);
     let worst: FailoverShortage | undefined;
     const guestsByNode: number[][] = problem.nodes.map(() => []);
     state.nodeByGuest.forEach((at, guest) => guestsByNode[at]?.push(guest));
@@ -131,7 +131,7 @@ export function findFailoverShortages(problem: PlacementProblem, turns: readonly
       const missingBytes = also === node ? 0 : computeFailoverShortageBytes(also, node, guestsByNode[also] ?? [], problem, state);
       if (missingBytes > (worst?.missingBytes ?? 0)) worst = { node, also, missingBytes };
     }
-    applyMoves(back, problem, state);
+    applyPlacementMoves(back, problem, state);
     return worst === undefined ? [] : [worst];
   });
 }
@@ -147,7 +147,7 @@ function computeFailoverShortageBytes(
   const free = state.freeBytes.map((bytes, node) => (node === failed || node === away ? 0 : Math.max(0, bytes)));
   let missing = 0;
   // First fit is used instead of best fit, because this runs for every pair of nodes.
-  for (const guest of [...displaced].sort((a, b) => getGuestBytes(b, problem) - getGuestBytes(a, problem) || a - b)) {
+  for (const guest of [...displaced].sort((a, b) => getPlacementGuestBytes(b, problem) - getPlacementGuestBytes(a, problem) || a - b)) {
     const { bytes, allowed } = problem.guests[guest] ?? { bytes: 0, allowed: [] };
     const to = free.findIndex((capacityBytes, node) => capacityBytes >= bytes && allowed[node] === true);
     if (to < 0) missing += bytes;

@@ -1,11 +1,18 @@
 /**
- * Holds a tentative assignment of guests to nodes for one drain, which is adjusted until everything fits. `sequenceMoves` then orders the
+ * Holds a tentative assignment of guests to nodes for one drain, which is adjusted until everything fits. `orderGuestMoves` then orders the
  * moves.
  */
-import { getGuestBytes, canBeDisplaced, canMoveTo, type PlacementMove, type PlacementProblem, type PlacementState } from './problem.ts';
+import {
+  getPlacementGuestBytes,
+  canGuestBeMovedToFreeMemory,
+  canGuestMoveToNode,
+  type PlacementMove,
+  type PlacementProblem,
+  type PlacementState,
+} from './problem.ts';
 
 /** Ranks a node as a migration target. A lower rank is better, and ties are broken by free memory. */
-export type NodeRanking = (node: number) => number;
+export type TargetNodeRanking = (node: number) => number;
 /**
  * `even` prefers the node with the most free memory, which spreads the load. `full` prefers the one with the least, which preserves space
  * for large guests.
@@ -19,14 +26,14 @@ export class PlacementDraft {
   readonly #node: number;
   readonly #problem: PlacementProblem;
   readonly #state: PlacementState;
-  readonly #rank: NodeRanking;
+  readonly #rank: TargetNodeRanking;
   readonly #nodeByGuest: number[];
   readonly #freeBytes: number[];
   /** Maps each HA guest to the node that the HA manager picks, even if the guest does not fit there. */
   readonly #haTargets = new Map<number, number>();
   unplaced: number[] = [];
 
-  constructor(node: number, problem: PlacementProblem, state: PlacementState, rank: NodeRanking) {
+  constructor(node: number, problem: PlacementProblem, state: PlacementState, rank: TargetNodeRanking) {
     this.#node = node;
     this.#problem = problem;
     this.#state = state;
@@ -176,7 +183,7 @@ export class PlacementDraft {
     const requiredBytes = group.reduce((sum, memberGuest) => sum + this.#getBytes(memberGuest), 0);
     const fits = (node: number) =>
       (this.#freeBytes[node] ?? 0) >= requiredBytes &&
-      group.every((memberGuest) => canMoveTo(memberGuest, node, this.#problem, this.#state));
+      group.every((memberGuest) => canGuestMoveToNode(memberGuest, node, this.#problem, this.#state));
     const order = this.#rankHaTargets(group);
     return (this.#isHaMemoryAware() ? order : order.slice(0, 1)).find(fits);
   }
@@ -253,7 +260,7 @@ export class PlacementDraft {
     const bytes = this.#getBytes(guest);
     for (let node = 0; node < this.#freeBytes.length; node++) {
       const spareBytes = (this.#freeBytes[node] ?? 0) - bytes;
-      if (spareBytes < 0 || node === this.#node || !canMoveTo(guest, node, this.#problem, this.#state)) continue;
+      if (spareBytes < 0 || node === this.#node || !canGuestMoveToNode(guest, node, this.#problem, this.#state)) continue;
       const rank = this.#rank(node);
       const better =
         best === undefined ||
@@ -266,7 +273,9 @@ export class PlacementDraft {
 
   #listTargets(guest: number): number[] {
     return this.#problem.nodes.flatMap((_, node) =>
-      node !== this.#node && (this.#freeBytes[node] ?? 0) >= this.#getBytes(guest) && canMoveTo(guest, node, this.#problem, this.#state)
+      node !== this.#node &&
+      (this.#freeBytes[node] ?? 0) >= this.#getBytes(guest) &&
+      canGuestMoveToNode(guest, node, this.#problem, this.#state)
         ? [node]
         : [],
     );
@@ -297,7 +306,7 @@ export class PlacementDraft {
     };
     for (let here = 0; here < this.#freeBytes.length; here++) {
       if (here === this.#node || (only !== undefined && here !== only)) continue;
-      if (!canMoveTo(unplacedGuest, here, this.#problem, this.#state)) continue;
+      if (!canGuestMoveToNode(unplacedGuest, here, this.#problem, this.#state)) continue;
       const missing = requiredBytes - (this.#freeBytes[here] ?? 0);
       for (const guest of guestsByNode[here] ?? []) {
         const bytes = this.#getBytes(guest);
@@ -331,7 +340,7 @@ export class PlacementDraft {
    * patched node to an unpatched one with an older QEMU.
    */
   #canShift(guest: number, to: number): boolean {
-    if (!canMoveTo(guest, to, this.#problem, this.#state)) return false;
+    if (!canGuestMoveToNode(guest, to, this.#problem, this.#state)) return false;
     const { returns, oneWay } = this.#problem;
     const { patched, nodeByGuest } = this.#state;
     return !returns || !oneWay || nodeByGuest[guest] === this.#node || patched[to] === patched[nodeByGuest[guest] ?? to];
@@ -340,7 +349,7 @@ export class PlacementDraft {
   #getShortageBytes(unplacedGuest: number, only?: number): number {
     const capacities = this.#freeBytes.filter(
       (_, node) =>
-        node !== this.#node && (only === undefined || node === only) && canMoveTo(unplacedGuest, node, this.#problem, this.#state),
+        node !== this.#node && (only === undefined || node === only) && canGuestMoveToNode(unplacedGuest, node, this.#problem, this.#state),
     );
     return this.#getBytes(unplacedGuest) - Math.max(0, ...capacities);
   }
@@ -356,7 +365,7 @@ export class PlacementDraft {
 
   #isMovable(guest: number): boolean {
     if (this.#state.nodeByGuest[guest] === this.#node) return this.#problem.guests[guest]?.mover === 'us';
-    return canBeDisplaced(guest, this.#problem);
+    return canGuestBeMovedToFreeMemory(guest, this.#problem);
   }
 
   #getMoveCost(guest: number): number {
@@ -372,6 +381,6 @@ export class PlacementDraft {
   }
 
   #getBytes(guest: number): number {
-    return getGuestBytes(guest, this.#problem);
+    return getPlacementGuestBytes(guest, this.#problem);
   }
 }

@@ -2,14 +2,14 @@
  * Finds a target for each guest of one node, and the order of the moves. Greedy placement is tried first. If some guests do not fit,
  * guests on other nodes are moved to free up memory.
  */
-import { PlacementDraft, type PackingStrategy, type NodeRanking } from './draft.ts';
+import { PlacementDraft, type PackingStrategy, type TargetNodeRanking } from './draft.ts';
 import { MinHeap } from './min-heap.ts';
 import {
-  getGuestBytes,
-  canBeDisplaced,
-  applyMoves,
+  getPlacementGuestBytes,
+  canGuestBeMovedToFreeMemory,
+  applyPlacementMoves,
   clonePlacementState,
-  canMoveTo,
+  canGuestMoveToNode,
   type PlacementMove,
   type PlacementProblem,
   type PlacementState,
@@ -29,12 +29,12 @@ export type EvacuationResult =
   | ({ readonly kind: 'stuck' } & UnplacedGuests);
 
 /** Counts down the search steps that remain for the whole plan, so that a crowded cluster does not cause a long search in every turn. */
-export interface SearchBudget {
+export interface PlacementSearchBudget {
   steps: number;
 }
 
 /** Creates the step budget for one whole plan, which amounts to a few seconds of CPU time at most. */
-export function createSearchBudget(): SearchBudget {
+export function createPlacementSearchBudget(): PlacementSearchBudget {
   return { steps: 8 * maxStepsPerSearch };
 }
 
@@ -42,9 +42,9 @@ export function solveNodeEvacuation(
   node: number,
   problem: PlacementProblem,
   state: PlacementState,
-  rank: NodeRanking,
+  rank: TargetNodeRanking,
   fit: PackingStrategy,
-  budget: SearchBudget,
+  budget: PlacementSearchBudget,
 ): EvacuationResult {
   let stuck: EvacuationResult | undefined;
   for (const strategy of fit === 'even' ? (['even', 'full'] as const) : (['full', 'even'] as const)) {
@@ -54,7 +54,7 @@ export function solveNodeEvacuation(
       draft.unplaced.length === 0
         ? undefined
         : { kind: 'stuck', unplaced: [...draft.unplaced], missingBytes: draft.getMissingBytes(), ...draft.describeHaTarget() };
-    const sequenced = draft.unplaced.length === 0 ? sequenceMoves(draft.listMoves(), node, problem, state) : undefined;
+    const sequenced = draft.unplaced.length === 0 ? orderGuestMoves(draft.listMoves(), node, problem, state) : undefined;
     if (sequenced !== undefined) return { kind: 'emptied', moves: sequenced };
   }
   // Repacking finds the cheapest solution but finishes in time only on small clusters, so large clusters try shifting first.
@@ -73,13 +73,13 @@ function solveByShifting(
   node: number,
   problem: PlacementProblem,
   state: PlacementState,
-  rank: NodeRanking,
+  rank: TargetNodeRanking,
   fit: PackingStrategy,
 ): readonly PlacementMove[] | undefined {
   const draft = new PlacementDraft(node, problem, state, rank);
   draft.placeAll(fit);
   draft.freeUpMemory();
-  return draft.unplaced.length === 0 ? sequenceMoves(draft.listMoves(), node, problem, state) : undefined;
+  return draft.unplaced.length === 0 ? orderGuestMoves(draft.listMoves(), node, problem, state) : undefined;
 }
 
 /** This limits one search to a few tenths of a second of CPU time. */
@@ -96,18 +96,18 @@ function solveByRepacking(
   node: number,
   problem: PlacementProblem,
   state: PlacementState,
-  rank: NodeRanking,
+  rank: TargetNodeRanking,
   fit: PackingStrategy,
-  budget: SearchBudget,
+  budget: PlacementSearchBudget,
 ): readonly PlacementMove[] | undefined {
   if (budget.steps <= 0) return undefined;
   const base = new PlacementDraft(node, problem, state, rank);
   if (!base.createEmpty().tryPlaceHaGuests()) return undefined;
   const others = problem.guests
-    .flatMap((_, guest) => (state.nodeByGuest[guest] !== node && canBeDisplaced(guest, problem) ? [guest] : []))
-    .sort((a, b) => getGuestBytes(a, problem) - getGuestBytes(b, problem) || a - b);
+    .flatMap((_, guest) => (state.nodeByGuest[guest] !== node && canGuestBeMovedToFreeMemory(guest, problem) ? [guest] : []))
+    .sort((a, b) => getPlacementGuestBytes(a, problem) - getPlacementGuestBytes(b, problem) || a - b);
   const queue = new MinHeap<{ readonly choice: readonly number[]; readonly bytes: number }>((one, other) => one.bytes - other.bytes);
-  const costOf = (index: number) => getGuestBytes(others[index] ?? 0, problem);
+  const costOf = (index: number) => getPlacementGuestBytes(others[index] ?? 0, problem);
   let remainingSteps = Math.min(maxStepsPerSearch, budget.steps);
   // Sets of guests to displace are tried in order of total memory. Each set leads to two more: one adds the next larger guest, and the
   // other replaces the set's last guest with that guest.
@@ -125,7 +125,7 @@ function solveByRepacking(
     remainingSteps -= usedSteps;
     budget.steps -= usedSteps;
     if (draft.unplaced.length === 0) {
-      const moves = sequenceMoves(draft.listMoves(), node, problem, state);
+      const moves = orderGuestMoves(draft.listMoves(), node, problem, state);
       if (moves !== undefined) return moves;
     }
     if (remainingSteps <= 0) return undefined;
@@ -145,7 +145,7 @@ function solveByRepacking(
  *
  * @returns `undefined` if there is no such order.
  */
-export function sequenceMoves(
+export function orderGuestMoves(
   changes: readonly PlacementMove[],
   node: number,
   problem: PlacementProblem,
@@ -155,19 +155,19 @@ export function sequenceMoves(
   const moves: PlacementMove[] = [];
   const applyMove = (move: PlacementMove) => {
     moves.push(move);
-    applyMoves([move], problem, state);
+    applyPlacementMoves([move], problem, state);
   };
   let pending = [...changes].sort(
     (a, b) =>
       Number(a.from === node) - Number(b.from === node) ||
-      getGuestBytes(b.guest, problem) - getGuestBytes(a.guest, problem) ||
+      getPlacementGuestBytes(b.guest, problem) - getPlacementGuestBytes(a.guest, problem) ||
       a.guest - b.guest,
   );
   // Each guest takes at most one detour, so the loop terminates.
   const detoured = new Set<number>();
   while (pending.length > 0) {
     const waiting = pending.filter(({ from }) => from !== node);
-    const fits = ({ guest, to }: PlacementMove) => (state.freeBytes[to] ?? 0) >= getGuestBytes(guest, problem);
+    const fits = ({ guest, to }: PlacementMove) => (state.freeBytes[to] ?? 0) >= getPlacementGuestBytes(guest, problem);
     const next = waiting.length > 0 ? waiting.find(fits) : pending.find(fits);
     if (next !== undefined) {
       applyMove(next);
@@ -196,16 +196,18 @@ function findDetour(
   problem: PlacementProblem,
   state: PlacementState,
 ): PlacementMove | undefined {
-  const bySize = [...waiting].sort((a, b) => getGuestBytes(a.guest, problem) - getGuestBytes(b.guest, problem) || a.guest - b.guest);
+  const bySize = [...waiting].sort(
+    (a, b) => getPlacementGuestBytes(a.guest, problem) - getPlacementGuestBytes(b.guest, problem) || a.guest - b.guest,
+  );
   for (const { guest, from, to } of bySize) {
     if (detoured.has(guest)) continue;
     const via = problem.nodes.findIndex(
       (_, node) =>
         node !== from &&
         node !== to &&
-        canMoveTo(guest, node, problem, state) &&
+        canGuestMoveToNode(guest, node, problem, state) &&
         (!problem.oneWay || state.patched[node] !== true || state.patched[to] === true) &&
-        (state.freeBytes[node] ?? 0) >= getGuestBytes(guest, problem),
+        (state.freeBytes[node] ?? 0) >= getPlacementGuestBytes(guest, problem),
     );
     if (via >= 0) return { guest, from, to: via };
   }

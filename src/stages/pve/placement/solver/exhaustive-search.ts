@@ -1,19 +1,19 @@
 /** Searches all placements of a small cluster, cheapest first. This settles whether a solution exists when the heuristics find none. */
 import { MinHeap } from './min-heap.ts';
 import {
-  getGuestBytes,
+  getPlacementGuestBytes,
   clonePlacementState,
-  canBeDisplaced,
-  canMoveTo,
+  canGuestBeMovedToFreeMemory,
+  canGuestMoveToNode,
   createPlacementState,
   type PlacementMove,
   type PlacementProblem,
   type PlacementState,
-  type PlacementTurn,
+  type NodeDrainMoves,
 } from './problem.ts';
 
-export type ExhaustiveSearchResult =
-  | { readonly kind: 'found'; readonly turns: readonly PlacementTurn[]; readonly movedBytes: number }
+export type ExhaustivePlacementResult =
+  | { readonly kind: 'found'; readonly turns: readonly NodeDrainMoves[]; readonly movedBytes: number }
   | { readonly kind: 'none' }
   | { readonly kind: 'too-many' };
 
@@ -28,9 +28,9 @@ interface SearchState {
 }
 
 /** Returns `too-many` without searching if the problem is too large or has a guest that cannot be placed freely, such as an HA guest. */
-export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearchResult {
+export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacementResult {
   const { nodes, guests, turns, last } = problem;
-  if (guests.some((_, guest) => !canBeDisplaced(guest, problem))) return { kind: 'too-many' };
+  if (guests.some((_, guest) => !canGuestBeMovedToFreeMemory(guest, problem))) return { kind: 'too-many' };
   if (nodes.length ** guests.length > maxStates * 20) return { kind: 'too-many' };
   const home = guests.map(({ node }) => node).join(',');
   const queue = new MinHeap<SearchState>((one, other) => one.movedBytes - other.movedBytes);
@@ -61,8 +61,8 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearch
     for (let guest = 0; guest < guests.length; guest++)
       for (let to = 0; to < nodes.length; to++) {
         const from = placement.nodeByGuest[guest] ?? to;
-        const bytes = getGuestBytes(guest, problem);
-        if (to === from || (placement.freeBytes[to] ?? 0) < bytes || !canMoveTo(guest, to, problem, placement)) continue;
+        const bytes = getPlacementGuestBytes(guest, problem);
+        if (to === from || (placement.freeBytes[to] ?? 0) < bytes || !canGuestMoveToNode(guest, to, problem, placement)) continue;
         const next = clonePlacementState(placement);
         next.nodeByGuest[guest] = to;
         next.freeBytes[from] = (next.freeBytes[from] ?? 0) + bytes;
@@ -77,11 +77,11 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearch
  * Converts the search path into one turn per node. A move belongs to the next node that is patched; moves after the last node become that
  * node's return moves.
  */
-function reconstructTurns(end: SearchState): readonly PlacementTurn[] {
+function reconstructTurns(end: SearchState): readonly NodeDrainMoves[] {
   const steps: (PlacementMove | number)[] = [];
   for (let state: SearchState | undefined = end; state !== undefined; state = state.parent)
     if (state.action !== undefined) steps.unshift(state.action);
-  const turns: PlacementTurn[] = [];
+  const turns: NodeDrainMoves[] = [];
   let moves: PlacementMove[] = [];
   for (const step of steps)
     if (typeof step === 'number') {

@@ -26,7 +26,7 @@ export interface PlacementGuest {
 }
 
 /** Describes an HA resource affinity rule. */
-export interface PlacementRule {
+export interface PlacementAffinityRule {
   readonly kind: 'together' | 'apart';
   readonly guests: readonly number[];
 }
@@ -42,14 +42,14 @@ export interface PlacementProblem {
   readonly returns: boolean;
   /** If true, guests cannot move from a patched node to an unpatched one, because the unpatched node has an older QEMU. */
   readonly oneWay: boolean;
-  readonly rules?: readonly PlacementRule[];
+  readonly rules?: readonly PlacementAffinityRule[];
   /** For each node, the number of HA services that are not in `guests`. It is set only if the HA scheduler balances by service count. */
   readonly services?: readonly number[];
   /** Each node's memory size and ZFS cache. It is set only if the HA scheduler balances by reported usage and a node has such a cache. */
-  readonly reportedMemory?: readonly ReportedMemory[];
+  readonly reportedMemory?: readonly NodeMemorySeenByHa[];
 }
 
-export interface ReportedMemory {
+export interface NodeMemorySeenByHa {
   readonly totalBytes: number;
   /** The ZFS cache is reported as used, but it shrinks when guests need the memory. */
   readonly cachedBytes: number;
@@ -62,7 +62,7 @@ export interface PlacementMove {
 }
 
 /** In one turn, a node is drained, patched and refilled. The moves are ordered so that each one fits when it is made. */
-export interface PlacementTurn {
+export interface NodeDrainMoves {
   readonly node: number;
   readonly out: readonly PlacementMove[];
   readonly back: readonly PlacementMove[];
@@ -92,16 +92,16 @@ export function clonePlacementState({ nodeByGuest, freeBytes, settled, patched }
   return { nodeByGuest: [...nodeByGuest], freeBytes: [...freeBytes], settled: [...settled], patched: [...patched] };
 }
 
-export function applyMoves(moves: readonly PlacementMove[], problem: PlacementProblem, state: PlacementState): void {
+export function applyPlacementMoves(moves: readonly PlacementMove[], problem: PlacementProblem, state: PlacementState): void {
   for (const { guest, from, to } of moves) {
-    const bytes = getGuestBytes(guest, problem);
+    const bytes = getPlacementGuestBytes(guest, problem);
     state.nodeByGuest[guest] = to;
     state.freeBytes[from] = (state.freeBytes[from] ?? 0) + bytes;
     state.freeBytes[to] = (state.freeBytes[to] ?? 0) - bytes;
   }
 }
 
-export function canMoveTo(guest: number, to: number, problem: PlacementProblem, state: PlacementState): boolean {
+export function canGuestMoveToNode(guest: number, to: number, problem: PlacementProblem, state: PlacementState): boolean {
   if (problem.guests[guest]?.allowed[to] !== true) return false;
   return !problem.oneWay || state.patched[state.nodeByGuest[guest] ?? 0] !== true || state.patched[to] === true;
 }
@@ -112,17 +112,17 @@ export function isMovedBackByHa(guest: number, problem: PlacementProblem): boole
   return mover === 'manager' && noFailback !== true;
 }
 
-export function canBeDisplaced(guest: number, problem: PlacementProblem): boolean {
+export function canGuestBeMovedToFreeMemory(guest: number, problem: PlacementProblem): boolean {
   const { mover, neverDisplaced } = problem.guests[guest] ?? { mover: 'manager' };
   return mover === 'us' && neverDisplaced !== true;
 }
 
-export function getGuestBytes(guest: number, problem: PlacementProblem): number {
+export function getPlacementGuestBytes(guest: number, problem: PlacementProblem): number {
   return problem.guests[guest]?.bytes ?? 0;
 }
 
 export function sumMovedBytes(moves: readonly PlacementMove[], problem: PlacementProblem): number {
-  return moves.reduce((sum, { guest }) => sum + getGuestBytes(guest, problem), 0);
+  return moves.reduce((sum, { guest }) => sum + getPlacementGuestBytes(guest, problem), 0);
 }
 
 /** The reversed moves always fit, because each original move freed the memory that its reverse needs. */

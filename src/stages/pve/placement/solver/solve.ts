@@ -3,12 +3,12 @@
  * the moves back. The result is deterministic.
  */
 import { findMemoryShortage, computeMinMovedBytes, type MemoryShortage } from './bounds.ts';
-import type { PackingStrategy, NodeRanking } from './draft.ts';
-import { createSearchBudget, solveNodeEvacuation, type SearchBudget, type UnplacedGuests } from './evacuation.ts';
+import type { PackingStrategy, TargetNodeRanking } from './draft.ts';
+import { createPlacementSearchBudget, solveNodeEvacuation, type PlacementSearchBudget, type UnplacedGuests } from './evacuation.ts';
 import { searchAllPlacements } from './exhaustive-search.ts';
 import { listCandidateNodeOrders } from './node-order.ts';
 import {
-  applyMoves,
+  applyPlacementMoves,
   isMovedBackByHa,
   sumMovedBytes,
   reverseMoves,
@@ -16,11 +16,11 @@ import {
   type PlacementMove,
   type PlacementProblem,
   type PlacementState,
-  type PlacementTurn,
+  type NodeDrainMoves,
 } from './problem.ts';
 
 export type PlacementSolution =
-  | { readonly kind: 'planned'; readonly turns: readonly PlacementTurn[]; readonly movedBytes: number; readonly boundBytes: number }
+  | { readonly kind: 'planned'; readonly turns: readonly NodeDrainMoves[]; readonly movedBytes: number; readonly boundBytes: number }
   /** It is proven that no solution exists. */
   | ({ readonly kind: 'impossible' } & MemoryShortage)
   /** The heuristics found no solution, and the problem is too large for an exhaustive search. */
@@ -30,7 +30,7 @@ export function solvePlacement(problem: PlacementProblem): PlacementSolution {
   const shortage = findMemoryShortage(problem);
   if (shortage !== undefined) return { kind: 'impossible', ...shortage };
   const boundBytes = computeMinMovedBytes(problem);
-  const attempt = solveWithHeuristics(problem, boundBytes);
+  const attempt = solvePlacementWithHeuristics(problem, boundBytes);
   if (attempt.kind === 'planned') return { ...attempt, boundBytes };
   const exhaustiveResult = searchAllPlacements(problem);
   if (exhaustiveResult.kind === 'found')
@@ -42,19 +42,19 @@ export function solvePlacement(problem: PlacementProblem): PlacementSolution {
 }
 
 /** Solves the problem without an exhaustive search. This finds a solution for nearly every problem that has one. */
-export function solveWithHeuristics(problem: PlacementProblem, boundBytes: number): HeuristicResult {
+export function solvePlacementWithHeuristics(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   return problem.returns ? solveWithReturn(problem) : solveWithRotation(problem, boundBytes);
 }
 
 type HeuristicResult =
-  | { readonly kind: 'planned'; readonly turns: readonly PlacementTurn[]; readonly movedBytes: number }
+  | { readonly kind: 'planned'; readonly turns: readonly NodeDrainMoves[]; readonly movedBytes: number }
   | ({ readonly kind: 'stuck'; readonly node: number; readonly done: number } & UnplacedGuests);
 
 /** After each turn, the node's guests move back, and so do the guests that were displaced for them. */
 function solveWithReturn(problem: PlacementProblem): HeuristicResult {
   const state = createPlacementState(problem);
-  const budget = createSearchBudget();
-  const turns: PlacementTurn[] = [];
+  const budget = createPlacementSearchBudget();
+  const turns: NodeDrainMoves[] = [];
   for (const node of [...problem.turns].sort((a, b) => Number(a === problem.last) - Number(b === problem.last))) {
     const evacuation = solveNodeEvacuation(node, problem, state, () => 0, 'even', budget);
     if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
@@ -68,7 +68,7 @@ function solveWithReturn(problem: PlacementProblem): HeuristicResult {
 /** Plans a run in which guests do not move back. Node orders are tried until one moves no more than `boundBytes`, the known minimum. */
 function solveWithRotation(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   let best: HeuristicResult | undefined;
-  const budget = createSearchBudget();
+  const budget = createPlacementSearchBudget();
   for (const order of listCandidateNodeOrders(problem))
     for (const fit of ['even', 'full'] as const) {
       const attempt = solveInOrder(order, fit, problem, budget);
@@ -83,25 +83,30 @@ function isBetter(a: HeuristicResult, b: HeuristicResult): boolean {
   return b.kind === 'stuck' && a.done > b.done;
 }
 
-function solveInOrder(order: readonly number[], fit: PackingStrategy, problem: PlacementProblem, budget: SearchBudget): HeuristicResult {
+function solveInOrder(
+  order: readonly number[],
+  fit: PackingStrategy,
+  problem: PlacementProblem,
+  budget: PlacementSearchBudget,
+): HeuristicResult {
   const state = createPlacementState(problem);
-  const turns: PlacementTurn[] = [];
+  const turns: NodeDrainMoves[] = [];
   for (const [index, node] of order.entries()) {
     const evacuation = solveNodeEvacuation(node, problem, state, rankTargets(index, order, state), fit, budget);
     if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
-    applyMoves(evacuation.moves, problem, state);
+    applyPlacementMoves(evacuation.moves, problem, state);
     state.settled[node] = true;
     state.patched[node] = true;
     const back = planHaFailback(node, evacuation.moves, problem, state);
     if (back === undefined) return { kind: 'stuck', node, unplaced: [], missingBytes: 0, done: turns.length };
-    applyMoves(back, problem, state);
+    applyPlacementMoves(back, problem, state);
     turns.push({ node, out: evacuation.moves, back });
   }
   return { kind: 'planned', turns, movedBytes: sumTurnBytes(turns, problem) };
 }
 
 /** Patched nodes rank first. They are followed by the nodes that are drained last, because the most memory will be free by then. */
-function rankTargets(index: number, order: readonly number[], state: PlacementState): NodeRanking {
+function rankTargets(index: number, order: readonly number[], state: PlacementState): TargetNodeRanking {
   const positions = new Map(order.map((node, position) => [node, position]));
   return (node) => (state.settled[node] === true ? 0 : 1 + order.length - Math.max(index, positions.get(node) ?? index));
 }
@@ -119,6 +124,6 @@ function planHaFailback(
   return sumMovedBytes(back, problem) <= (state.freeBytes[node] ?? 0) ? back : undefined;
 }
 
-function sumTurnBytes(turns: readonly PlacementTurn[], problem: PlacementProblem): number {
+function sumTurnBytes(turns: readonly NodeDrainMoves[], problem: PlacementProblem): number {
   return turns.reduce((sum, { out, back }) => sum + sumMovedBytes(out, problem) + sumMovedBytes(back, problem), 0);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '../../../../../src/config/load.ts';
+import { parseConfigText } from '../../../../../src/config/load.ts';
 import { gib } from '../../../../../src/model/text/format.ts';
 import type { GuestFacts, ReplicaFacts } from '../../../../../src/model/guests/guest.ts';
 import type { HaRule } from '../../../../../src/model/cluster/cluster-state.ts';
@@ -377,7 +377,7 @@ test('guest-moves: where another guest can move, only those that cannot are shut
 
 test('guest-moves: a key that the file has already is named with its line, as a second one would be refused', () => {
   const loadedFrom = (text: string) => {
-    const loaded = loadConfig(text, '/c.yaml');
+    const loaded = parseConfigText(text, '/c.yaml');
     assert.ok('config' in loaded);
     return { ...where(...spread), config: loaded.config };
   };

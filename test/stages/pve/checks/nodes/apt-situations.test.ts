@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { classifyAptFailure } from '../../../../../src/clients/apt/apt-get.ts';
 import { parseAptSimulation } from '../../../../../src/clients/apt/simulation.ts';
-import { listAuditedPackages, formatDpkgRepairCommands } from '../../../../../src/clients/apt/dpkg.ts';
+import { listPackagesInDpkgAudit, formatDpkgRepairCommands } from '../../../../../src/clients/apt/dpkg.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
 import { isEmptyPackageSet } from '../../../../../src/model/packages/package-set.ts';
 import { isBlockingFinding } from '../../../../../src/model/run/finding.ts';
@@ -126,7 +126,7 @@ const step = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', s
 const ours = { whole: true };
 
 test('packages that dpkg calls half configured are told by name', () =>
-  assert.deepEqual([listAuditedPackages(audit), listAuditedPackages('')], [['pve-manager', 'libpam-runtime'], []]));
+  assert.deepEqual([listPackagesInDpkgAudit(audit), listPackagesInDpkgAudit('')], [['pve-manager', 'libpam-runtime'], []]));
 
 const untriggered = `${audit}
 

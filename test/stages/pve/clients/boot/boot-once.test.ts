@@ -5,12 +5,12 @@ import {
   assessBootOnceSupport,
   grubMountQuery,
   supportsOneShotBootQuery,
-  getLoaderVariablePath,
-  hasLoaderDefaultQuery,
+  getBootLoaderEfiVariablePath,
+  hasSystemdBootDefaultEntryQuery,
   type MountFacts,
 } from '../../../../../src/stages/pve/clients/boot/boot-once.ts';
 import type { InstalledVersions } from '../../../../../src/clients/apt/dpkg.ts';
-import { parseQueryResult, type Query } from '../../../../../src/clients/core/query.ts';
+import { parseCommandResultForQuery, type Query } from '../../../../../src/clients/core/query.ts';
 import type { BootLoader, BootOnceSupport } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../../../src/model/query-result.ts';
 
@@ -95,7 +95,7 @@ test('what matters and was not read leaves it unknown', () => {
 });
 
 function answer<T>(query: Query<T>, stdout: string, exitCode = 0, stderr = ''): QueryResult<T> {
-  return parseQueryResult(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
+  return parseCommandResultForQuery(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
 }
 
 test('the fourth bit of what a loader can do is an entry for one boot', () => {
@@ -109,9 +109,12 @@ test('the fourth bit of what a loader can do is an entry for one boot', () => {
 });
 
 test('a default of the loader is a variable that is there', () => {
-  assert.deepEqual(answer(hasLoaderDefaultQuery, `${getLoaderVariablePath('LoaderEntryDefault')}\n`), knownValue(true));
-  assert.deepEqual(answer(hasLoaderDefaultQuery, '', 1, "stat: cannot statx 'x': No such file or directory\n"), knownValue(false));
-  assert.equal(answer(hasLoaderDefaultQuery, '', 1, "stat: cannot statx 'x': Permission denied\n").known, false);
+  assert.deepEqual(answer(hasSystemdBootDefaultEntryQuery, `${getBootLoaderEfiVariablePath('LoaderEntryDefault')}\n`), knownValue(true));
+  assert.deepEqual(
+    answer(hasSystemdBootDefaultEntryQuery, '', 1, "stat: cannot statx 'x': No such file or directory\n"),
+    knownValue(false),
+  );
+  assert.equal(answer(hasSystemdBootDefaultEntryQuery, '', 1, "stat: cannot statx 'x': Permission denied\n").known, false);
 });
 
 test("what GRUB's folder lies on is read from findmnt", () => {

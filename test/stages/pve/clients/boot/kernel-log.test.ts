@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   dmesgErrorsQuery,
-  maskNumbers,
+  maskNumbersInKernelMessage,
   kernelErrorsQuery,
   mergeKernelErrors,
 } from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
@@ -35,17 +35,23 @@ const same: readonly (readonly [what: string, one: string, other: string])[] = [
   ['a time and a counter', 'task 12 blocked for 122 seconds', 'task 9981 blocked for 245 seconds'],
   ['the identity of a table', 'ACPI BIOS Error (20240827/dswload2-162)', 'ACPI BIOS Error (20250404/dswload2-163)'],
 ];
-for (const [what, one, other] of same) test(`${what} makes no other message`, () => assert.equal(maskNumbers(one), maskNumbers(other)));
+for (const [what, one, other] of same)
+  test(`${what} makes no other message`, () => assert.equal(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
 
 const different: readonly (readonly [what: string, one: string, other: string])[] = [
   ['another disk', 'I/O error, dev sda, sector 12', 'I/O error, dev sdb, sector 12'],
   ['another port', 'ata5.00: exception Emask 0x0', 'ata6.00: exception Emask 0x0'],
   ['another cause', 'EXT4-fs error: bad header', 'EXT4-fs error: bad extent'],
 ];
-for (const [what, one, other] of different) test(`${what} is another message`, () => assert.notEqual(maskNumbers(one), maskNumbers(other)));
+for (const [what, one, other] of different)
+  test(`${what} is another message`, () => assert.notEqual(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
 
 test('a message that was shortened already stays as it is, also one that an older release has shortened', () => {
-  for (const line of same.flatMap(([, one, other]) => [one, other])) assert.equal(maskNumbers(maskNumbers(line)), maskNumbers(line));
+  for (const line of same.flatMap(([, one, other]) => [one, other]))
+    assert.equal(maskNumbersInKernelMessage(maskNumbersInKernelMessage(line)), maskNumbersInKernelMessage(line));
   // Release 0.1.0 did not mask the parts of an address that contain no digit.
-  assert.equal(maskNumbers('ccp #:af:#.#: tee: ring init command failed'), maskNumbers('ccp 0000:af:00.5: tee: ring init command failed'));
+  assert.equal(
+    maskNumbersInKernelMessage('ccp #:af:#.#: tee: ring init command failed'),
+    maskNumbersInKernelMessage('ccp 0000:af:00.5: tee: ring init command failed'),
+  );
 });

@@ -6,7 +6,7 @@ import {
   isKexecDisabledQuery,
   isKernelLockedDownQuery,
   buildKexecLoadCommand,
-  panicDelayQuery,
+  kernelPanicRebootDelayQuery,
   kexecUnsafeDriversQuery,
   wasBootedByKexecQuery,
 } from '../../../../../src/stages/pve/clients/boot/kexec.ts';
@@ -71,9 +71,9 @@ test('a kernel that does not come up resets the node, unless its command line sa
 });
 
 test('what the running kernel does after a panic is read, also where it reboots at once', () => {
-  assert.equal(parsed(panicDelayQuery, '0\n'), '0');
-  assert.equal(parsed(panicDelayQuery, '-1\n'), '-1');
-  assertUnparsable(() => parsed(panicDelayQuery, '0 init=/bin/sh\n'), {
+  assert.equal(parsed(kernelPanicRebootDelayQuery, '0\n'), '0');
+  assert.equal(parsed(kernelPanicRebootDelayQuery, '-1\n'), '-1');
+  assertUnparsable(() => parsed(kernelPanicRebootDelayQuery, '0 init=/bin/sh\n'), {
     command: 'cat /proc/sys/kernel/panic',
     field: /^the delay after a panic$/,
   });

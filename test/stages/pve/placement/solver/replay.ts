@@ -2,12 +2,12 @@
 import type {
   PlacementMove,
   PlacementProblem,
-  PlacementRule,
-  PlacementTurn,
+  PlacementAffinityRule,
+  NodeDrainMoves,
 } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 
 /** Returns every constraint that these turns violate. */
-export function brokenPromises(problem: PlacementProblem, turns: readonly PlacementTurn[]): readonly string[] {
+export function brokenPromises(problem: PlacementProblem, turns: readonly NodeDrainMoves[]): readonly string[] {
   const { nodes, guests } = problem;
   const at = guests.map((guest) => guest.node);
   const patched = new Set<number>();
@@ -42,7 +42,7 @@ export function brokenPromises(problem: PlacementProblem, turns: readonly Placem
 
 /** A rule that was satisfied before a drain must still be satisfied after it. */
 function brokenRules({ rules = [], guests }: PlacementProblem, before: readonly number[], after: readonly number[]): readonly string[] {
-  const holds = (rule: PlacementRule, at: readonly number[]) =>
+  const holds = (rule: PlacementAffinityRule, at: readonly number[]) =>
     new Set(rule.guests.map((guest) => at[guest])).size === (rule.kind === 'together' ? 1 : rule.guests.length);
   return rules
     .filter((rule) => holds(rule, before) && !holds(rule, after))

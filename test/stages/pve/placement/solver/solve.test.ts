@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { generatePlacementProblem } from '../../../../../bench/random-cluster.ts';
 import { computeMinMovedBytes, simulateGreedyMoves } from '../../../../../src/stages/pve/placement/solver/bounds.ts';
-import type { PlacementGuest, PlacementProblem, PlacementRule } from '../../../../../src/stages/pve/placement/solver/problem.ts';
+import type { PlacementGuest, PlacementProblem, PlacementAffinityRule } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 import { solvePlacement } from '../../../../../src/stages/pve/placement/solver/solve.ts';
 import { listSelectedSeeds, runsAllTestCases } from '../../../../test-sampling.ts';
 import { SeededRandom, type RandomStream } from '../../../../../sim/runtime/random.ts';
@@ -275,9 +275,9 @@ function anyCluster(draw: RandomStream): PlacementProblem {
 }
 
 /** Adds affinity rules for HA guests: positive ones within a node and negative ones across nodes. */
-function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readonly PlacementRule[] {
+function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readonly PlacementAffinityRule[] {
   const managed = guests.flatMap(({ mover }, index) => (mover === 'manager' ? [index] : []));
-  return managed.flatMap((first): readonly PlacementRule[] => {
+  return managed.flatMap((first): readonly PlacementAffinityRule[] => {
     if (!draw.chance(0.5)) return [];
     const near = managed.filter((other) => other > first && guests[other]?.node === guests[first]?.node).slice(0, 2);
     const far = managed.find((other) => guests[other]?.node !== guests[first]?.node);
