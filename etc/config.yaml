@@ -26,7 +26,7 @@
 #   its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the
 #   reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep
 #   its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot
-#   be moved as configured has the same effect. See `docs/guests.md` for how to choose.
+#   be moved as configured blocks its node in the same way. See `docs/guests.md` for how to choose.
 #   (one of migrate, migrate-with-disks, restart, shutdown, leave, block)
 #  default: migrate
 
@@ -162,7 +162,7 @@
 # How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so
 # that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot
 # loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`:
-# like `try`, but such a node keeps the run from starting. A pinned kernel stays pinned.
+# like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.
 # (one of boot, try, try-or-block)
 #new_kernel: boot
 
@@ -194,7 +194,8 @@
 #allow_removals: []
 
 # When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current
-# run was interrupted. `always`: whatever was interrupted. `never`: leave the repair to you.
+# run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to
+# you.
 # (one of own, always, never)
 #repair_dpkg: own
 
@@ -215,19 +216,20 @@
 # (true or false)
 #accept_quorum_loss: false
 
-# Stop ProxLB during the run, and start it again at the end. Otherwise a running ProxLB keeps a run from
-# starting, because it would move guests at the same time.
+# Stop ProxLB during the run, and start it again at the end. If this is false, proxroll refuses to start a run
+# while ProxLB is running, because both would move guests at the same time.
 # (true or false)
 #deactivate_proxlb: false
 
 # Switch off automatic rebalancing of the HA manager (`crs: ha-auto-rebalance` in datacenter.cfg, Proxmox VE
-# 9.2) during the run, and restore it at the end. Otherwise it keeps a run from starting if HA is in use,
-# because it would move guests at the same time.
+# 9.2) during the run, and restore it at the end. If this is false, proxroll refuses to start a run while
+# rebalancing is enabled and HA is in use, because both would move guests at the same time.
 # (true or false)
 #deactivate_rebalance: false
 
-# Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that never do.
-# Ceph errors, OSDs that are down and placement groups that are not clean always stop it.
+# Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that proxroll
+# always treats as harmless. Ceph errors, OSDs that are down and placement groups that are not clean always stop
+# a run.
 # (list of texts)
 #harmless_ceph_checks: []
 
@@ -346,7 +348,7 @@
 #   (whole number, 1 to 1440)
 #  reboot: 30
 
-#   Time after which a run starts no further node (pauses are not counted), in minutes.
+#   Time after which a run does not begin work on another node (pauses are not counted), in minutes.
 #   (whole number, 1 to 1440)
 #  run: 1440
 

@@ -256,7 +256,7 @@ function describeOutcome({ log, world }: ScenarioResult): string {
   const guest = world.guests.find(102);
   const lines = log.filter((line) => / (vm|ct) 102\b/.test(line));
   const has = (text: RegExp): boolean => lines.some((line) => text.test(line));
-  const word = has(/to be started elsewhere|restart migration|stopped \(restart/)
+  const word = has(/to be started on another node|restart migration|stopped \(restart/)
     ? 'restart'
     : has(/its node was rebooted/)
       ? 'goes down'
