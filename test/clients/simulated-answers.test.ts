@@ -33,7 +33,11 @@ const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdFlagsQuery', 'cephM
 
 for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
   test(`every question gets an answer that can be read on every node of the simulated ${name}`, async () => {
-    const { world, clock } = createTestWorld(spec);
+    // Discovery runs `dkms status` only where DKMS is installed, which no preset has.
+    const nodes = Object.entries(spec.nodes).map(
+      ([key, node]) => [key, { ...node, installed: { ...node.installed, dkms: '3.2.2-1' } }] as const,
+    );
+    const { world, clock } = createTestWorld({ ...spec, nodes: Object.fromEntries(nodes) });
     const ownNode = world.nodes[0]?.name ?? '';
     const shell = createSimShell(world, { ownNode });
     const queries = allQueries();
@@ -44,6 +48,9 @@ for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) =
     for (const node of world.nodes) {
       const at = { shell, host: { name: node.name, own: node.name === ownNode } };
       const readings = await clock.drive(runQueries(at, Object.fromEntries(asked)));
-      for (const [query, reading] of Object.entries(readings)) assert.ok(reading.known, `${query}: ${reading.known ? '' : reading.why}`);
+      assert.deepEqual(
+        Object.entries(readings).flatMap(([query, reading]) => (reading.known ? [] : [`${query}: ${reading.why}`])),
+        [],
+      );
     }
   });

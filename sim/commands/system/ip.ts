@@ -8,6 +8,8 @@ import type { SimProcess } from '../../hosts/process.ts';
 export function simulateIpCommand(process: SimProcess): number {
   const { world, node } = process;
   const { argv } = process;
+  // Simulated hosts have no IPv6 neighbours.
+  if (argv.includes('-6') && argv.includes('neighbour')) return 0;
   if (argv.includes('-o') && argv.includes('address')) return printAddressLines(process);
   if (argv.includes('-json') && argv.includes('address')) return printAddressesAsJson(process);
   if (!argv.includes('-json') || !argv.includes('link')) return process.fail(255, `Object "${argv[1] ?? ''}" is unknown, try "ip help".`);
