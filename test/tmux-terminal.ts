@@ -31,12 +31,14 @@ export class TmuxTerminal {
   /** Waits until the screen's text matches all patterns, and returns it with its colour codes. */
   async shows(...patterns: readonly RegExp[]): Promise<string> {
     // The timeout is long because programs can take minutes to start on a busy machine.
-    const until = Date.now() + 15 * 60_000;
+    let until = Date.now() + 15 * 60_000;
     for (;;) {
       const painted = (await this.#tmux('capture-pane', '-p', '-e')).replace(/\n+$/, '');
       const text = stripVTControlCharacters(painted);
       const missing = patterns.find((pattern) => !pattern.test(text));
       if (missing === undefined) return painted;
+      // Once the program has exited, there is little point in waiting.
+      if (/^left with \d+$/m.test(text)) until = Math.min(until, Date.now() + 30_000);
       if (Date.now() > until) throw new Error(`never showed ${String(missing)}:\n${text}`);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }

@@ -24,7 +24,7 @@ test('its machines must appear in plan, status, report, history and metrics', as
   assert.match(plan.out, /^lamps\n {2}hall +a new bulb\n {2}cellar +a new bulb\n/m);
   assert.equal(await service.runs(), Exit.ok);
   assert.deepEqual([...bulbs.values()], ['new', 'new']);
-  assert.match(service.log, /lamps\/hall\/replace: started/);
+  assert.match(service.log, /^<6>hall: replace\b/m);
   const said = async (...argv: string[]) => (await service.calls(argv)).out;
   assert.match(await said('status'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
   assert.match(await said('report'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);

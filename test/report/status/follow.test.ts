@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { skipUnlessInstalled } from '../../required-programs.ts';
 import { TmuxTerminal } from '../../tmux-terminal.ts';
 
-const service = fileURLToPath(new URL('service-here.ts', import.meta.url));
-const program = fileURLToPath(new URL('follow-here.ts', import.meta.url));
+const service = fileURLToPath(new URL('../service-here.ts', import.meta.url));
+const program = fileURLToPath(new URL('../follow-here.ts', import.meta.url));
 const shared = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
 after(() => rm(shared, { recursive: true, force: true }));
 
@@ -86,7 +86,7 @@ test('^C must end the watching alone, and bring back what was on the screen', { 
     await screen.types('C-c');
     await screen.shows(/left with 0/);
     const all = await screen.everything();
-    assert.match(all, /^before\n+No longer watching; the run goes on\./);
+    assert.match(all, /^before\n+No longer watching; the run continues\./);
     assert.doesNotMatch(all, /^(prod: running|pve\d: waiting for|node +step)/m);
   } finally {
     await screen.close();
