@@ -7,7 +7,7 @@ import {
   kernelPinsQuery,
   runningKernelQuery,
 } from '../src/clients/linux/kernel.ts';
-import { parseCommandResultForQuery, type Query } from '../src/clients/core/query.ts';
+import { parseQueryCommandResult, type Query } from '../src/clients/core/query.ts';
 import type { KernelFacts } from '../src/model/cluster/node.ts';
 import type { QueryResult } from '../src/model/query-result.ts';
 import { readRecordedText } from './recorded.ts';
@@ -23,7 +23,7 @@ export function readRecordedKernelLayout(name: string): QueryResult<KernelFacts>
   const parseRecorded = <T>(query: Query<T>, file: string) => {
     const [, exit, text] = /^(?:# exit (\d+)\n)?([^]*)$/.exec(readRecordedText(`kernels/${name}`, file)) ?? [];
     const exitCode = Number(exit ?? 0);
-    return parseCommandResultForQuery(
+    return parseQueryCommandResult(
       query,
       { exitCode, stdout: exitCode === 0 ? (text ?? '') : '', stderr: exitCode === 0 ? '' : (text ?? ''), tookMs: 0 },
       'pve1',

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
 import { parseGuestNameAndTags } from '../../clients/proxmox/guests/guest-config.ts';
 import { clusterMembersQuery, guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
-import { parseCommandResultForQuery, type Query } from '../../clients/core/query.ts';
+import { parseQueryCommandResult, type Query } from '../../clients/core/query.ts';
 import { findUnwritableCertificateFiles } from '../../config/sections/certificates.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
 import { formatConfigProblem, type ConfigProblem } from '../../config/load.ts';
@@ -128,7 +128,7 @@ async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>):
   const tryRead = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
   const queryFile = async <T>(query: Query<T>): Promise<T | undefined> => {
     const stdout = await tryRead(query.command.argv.at(-1) ?? '');
-    const result = parseCommandResultForQuery(query, stdout === undefined ? undefined : { exitCode: 0, stdout, stderr: '', tookMs: 0 }, '');
+    const result = parseQueryCommandResult(query, stdout === undefined ? undefined : { exitCode: 0, stdout, stderr: '', tookMs: 0 }, '');
     return result.known ? result.value : undefined;
   };
   const [members, placements] = await Promise.all([queryFile(clusterMembersQuery), queryFile(guestLocationsQuery)]);

@@ -50,7 +50,7 @@ export async function runQueryList<const Q extends readonly Query<unknown>[]>(ho
   );
   const queryResults = queries.map((query, index) => {
     const result = results[index];
-    return parseCommandResultForQuery(query, result && limitLineLengths(hostShell, query, result), hostShell.host.name);
+    return parseQueryCommandResult(query, result && limitLineLengths(hostShell, query, result), hostShell.host.name);
   });
   return queryResults as unknown as QueryResults<Q>;
 }
@@ -72,7 +72,7 @@ export async function runQueries<const Q extends Readonly<Record<string, Query<u
 /** Runs a query like `runQuery`, but returns an unknown value instead of throwing if it fails. */
 export async function tryQuery<T>(hostShell: HostShell, query: Query<T>): Promise<QueryResult<T>> {
   try {
-    return parseCommandResultForQuery(
+    return parseQueryCommandResult(
       query,
       limitLineLengths(hostShell, query, await hostShell.shell.run(hostShell.host, query.command)),
       hostShell.host.name,
@@ -93,7 +93,7 @@ function limitLineLengths({ host }: HostShell, query: Query<unknown>, result: Co
   return { ...result, stdout, stderr: truncateLongLines(result.stderr) };
 }
 
-export function parseCommandResultForQuery<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
+export function parseQueryCommandResult<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
   if (result === undefined) return unknownValue(describeMissingResult(host, query, 'no result was returned'));
   if (result.failure !== undefined) return unknownValue(describeMissingResult(host, query, result.failure));
   try {

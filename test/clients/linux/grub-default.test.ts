@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findGrubDefaultKernel, grubMenuQuery } from '../../../src/clients/linux/grub-default.ts';
-import { parseCommandResultForQuery } from '../../../src/clients/core/query.ts';
+import { parseQueryCommandResult } from '../../../src/clients/core/query.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 
 const advanced = 'Advanced options for Proxmox VE GNU/Linux';
@@ -25,7 +25,7 @@ menuentry 'Memory test' $menuentry_id_option 'memtest' {
 
 function chosen(word: string, saved = '') {
   return findGrubDefaultKernel(
-    parseCommandResultForQuery(grubMenuQuery, { exitCode: 0, stdout: menu(word), stderr: '', tookMs: 0 }, 'pve1'),
+    parseQueryCommandResult(grubMenuQuery, { exitCode: 0, stdout: menu(word), stderr: '', tookMs: 0 }, 'pve1'),
     knownValue(saved),
   );
 }
@@ -45,7 +45,7 @@ for (const [obligation, word, kernel, saved] of cases) test(obligation, () => as
 /** Simulates EFI partitions that proxmox-boot-tool manages with GRUB, holding these kernels. */
 const onPartitions = (word: string, ...versions: readonly (readonly string[])[]) =>
   findGrubDefaultKernel(
-    parseCommandResultForQuery(grubMenuQuery, { exitCode: 0, stdout: menu(word), stderr: '', tookMs: 0 }, 'pve1'),
+    parseQueryCommandResult(grubMenuQuery, { exitCode: 0, stdout: menu(word), stderr: '', tookMs: 0 }, 'pve1'),
     knownValue('1>2'),
     knownValue({ kind: 'managed', grub: true, partitions: versions.map((there, at) => ({ uuid: `5C1A-93F${at}`, versions: there })) }),
   );

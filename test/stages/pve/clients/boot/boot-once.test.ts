@@ -10,7 +10,7 @@ import {
   type MountFacts,
 } from '../../../../../src/stages/pve/clients/boot/boot-once.ts';
 import type { InstalledVersions } from '../../../../../src/clients/apt/dpkg.ts';
-import { parseCommandResultForQuery, type Query } from '../../../../../src/clients/core/query.ts';
+import { parseQueryCommandResult, type Query } from '../../../../../src/clients/core/query.ts';
 import type { BootLoader, BootOnceSupport } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../../../src/model/query-result.ts';
 
@@ -95,7 +95,7 @@ test('what matters and was not read leaves it unknown', () => {
 });
 
 function answer<T>(query: Query<T>, stdout: string, exitCode = 0, stderr = ''): QueryResult<T> {
-  return parseCommandResultForQuery(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
+  return parseQueryCommandResult(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
 }
 
 test('the fourth bit of what a loader can do is an entry for one boot', () => {

@@ -9,13 +9,13 @@ import {
   oneShotBootEntryQuery,
   armKernelTrial,
 } from '../../../../../src/stages/pve/clients/boot/kernel-trial.ts';
-import { parseCommandResultForQuery, type Query } from '../../../../../src/clients/core/query.ts';
+import { parseQueryCommandResult, type Query } from '../../../../../src/clients/core/query.ts';
 import type { BootOnceLoader } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, type QueryResult } from '../../../../../src/model/query-result.ts';
 import type { CommandResult, Argv, Shell } from '../../../../../src/ports/shell.ts';
 
 function answer<T>(query: Query<T>, stdout: string, exitCode = 0, stderr = ''): QueryResult<T> {
-  return parseCommandResultForQuery(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
+  return parseQueryCommandResult(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
 }
 
 const menu = `
