@@ -1,6 +1,6 @@
 /**
- * The dependency model: which machine provides storage or a quorum vote to which other. It is used to refuse or to order work, and never adds a
- * machine to what is patched.
+ * Models which machines depend on others for storage or a quorum vote. A dependency can block or reorder patching, but never adds a machine
+ * to a run.
  */
 import { needsEvacuation, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';

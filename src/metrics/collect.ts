@@ -7,7 +7,15 @@
 import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
 import { aptActions } from '../model/run/progress.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import type { AptMetrics, ClusterMetrics, MachinePatchStatus, NodeMetrics, RebootReason, RunMetrics, RunResult } from '../model/metrics.ts';
+import type {
+  AptProgressMetrics,
+  ClusterMetrics,
+  MachinePatchStatus,
+  NodeMetrics,
+  RebootReason,
+  RunMetrics,
+  RunResult,
+} from '../model/metrics.ts';
 import { getTemporaryChangeId } from '../model/run/temporary-change.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
@@ -181,7 +189,7 @@ function buildNodeMetrics({ name, host }: NodeFacts): NodeMetrics {
 }
 
 /** Ignores progress entries with an unknown action, which another release may have written. */
-function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptMetrics[] {
+function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptProgressMetrics[] {
   return [...steps.values()].flatMap(({ step, status }) => {
     const progress = doing[step.id];
     if (status !== 'in-flight' || progress === undefined || !aptActions.includes(progress.action)) return [];

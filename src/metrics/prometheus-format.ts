@@ -5,7 +5,7 @@
 import { Gauge, Registry } from 'prom-client';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { temporaryChangeKinds } from '../model/run/temporary-change.ts';
-import { rebootReasons, runResults, type AptMetrics, type ClusterMetrics, type MachineMetrics } from '../model/metrics.ts';
+import { rebootReasons, runResults, type AptProgressMetrics, type ClusterMetrics, type MachineMetrics } from '../model/metrics.ts';
 
 /** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
 export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {
@@ -62,7 +62,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   const oldestChangeMs = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
   single('loan_oldest_timestamp_seconds', 'When the oldest outstanding temporary change was made.', toSeconds(oldestChangeMs));
 
-  const apt = (name: string, help: string, getValue: (item: AptMetrics) => number | undefined): void =>
+  const apt = (name: string, help: string, getValue: (item: AptProgressMetrics) => number | undefined): void =>
     gauge(
       `apt_${name}`,
       help,

@@ -58,11 +58,11 @@ export interface RunMetrics {
   readonly movedBytes: number;
   readonly guestsInterrupted: number;
   readonly loans: readonly { readonly kind: TemporaryChange['kind']; readonly takenAtMs: number }[];
-  readonly apt?: readonly AptMetrics[];
+  readonly apt?: readonly AptProgressMetrics[];
 }
 
 /** What apt is doing on a machine now. */
-export interface AptMetrics extends StepProgress {
+export interface AptProgressMetrics extends StepProgress {
   readonly machine: string;
   readonly stage: string;
 }

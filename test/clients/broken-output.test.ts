@@ -37,7 +37,7 @@ const mayBeSilent = new Set([
     'grubSavedEntryQuery',
     'proxrollUnitsQuery',
     'listeningPortsQuery',
-    'fstabBootMountsQuery',
+    'mountsExpectedAfterBootQuery',
     'podmanContainersQuery',
     'guestPoolsQuery',
     'nameServersQuery',

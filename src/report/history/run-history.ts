@@ -7,7 +7,7 @@ import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { getNodePatchRecord, formatNodePatchRecord, type NodePatchRecord } from './node-history.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
-import { countPackagesAndReboots, formatMachineCounts } from '../status/results.ts';
+import { countInstalledPackagesAndReboots, formatMachineCounts } from '../status/results.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 
@@ -23,7 +23,7 @@ export function formatRunHistory(runs: readonly PastRun[]): string {
 }
 
 function formatRunLine(state: RunState): string {
-  const { packages, reboots } = countPackagesAndReboots(state);
+  const { packages, reboots } = countInstalledPackagesAndReboots(state);
   const took = formatDuration(getActiveDurationMs(state.beganAtMs, state.lastAtMs, state.pauses));
   const why = state.phase === 'paused' ? ` [${state.paused?.code ?? ''}]` : '';
   const facts = [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].join(', ');

@@ -18,7 +18,7 @@ import { buildGuestHistories, computeMigrationTotals, wasGuestInterrupted, type 
 import { listTemporaryChangeRecords, type TemporaryChangeRecord } from '../status/temporary-changes.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../status/machine-rows.ts';
 import {
-  countPackagesAndReboots,
+  countInstalledPackagesAndReboots,
   listGuestsDown,
   formatRunHeadline,
   formatRunOutcome,
@@ -157,7 +157,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     down: listGuestsDown(state),
     totals: {
       nodesDone: nodes.filter((node) => node.status === 'done').length,
-      ...countPackagesAndReboots(state),
+      ...countInstalledPackagesAndReboots(state),
       security: installed.filter((change) => change.security).length,
       guestsMoved: guests.filter((guest) => guest.legs.some(isMove)).length,
       guestsInterrupted: guests.filter(wasGuestInterrupted).length,

@@ -123,7 +123,7 @@ export function chooseMachineNoun(all: readonly StagedMachine[]): 'machine' | 'n
 }
 
 /** Counts the installed packages and the reboots so far, including those on machines that failed later. */
-export function countPackagesAndReboots({ steps, nodesDone }: RunState): { readonly packages: number; readonly reboots: number } {
+export function countInstalledPackagesAndReboots({ steps, nodesDone }: RunState): { readonly packages: number; readonly reboots: number } {
   const done = [...steps.values()].flatMap(({ step, status }) => (status === 'done' ? [step] : []));
   const onNodes = done.reduce((sum, step) => sum + (step.kind === 'upgrade' ? step.set.changes.length : 0), 0);
   const elsewhere = nodesDone.reduce((sum, { stage, packages }) => sum + (stage === undefined ? 0 : packages), 0);

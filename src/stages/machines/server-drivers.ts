@@ -23,7 +23,7 @@ import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clien
 import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
 
 export interface StorageServerDriver {
-  readUsage(hostShell: HostShell, nowMs: number): Promise<StorageServerUsage>;
+  readUsage(hostShell: HostShell, nowMs: number): Promise<StorageServerActivity>;
   /** Lists the jobs that the server will start on its own schedule. */
   listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledServerJob[]>;
   /**
@@ -40,7 +40,7 @@ export interface StorageServerDriver {
   describeOffline(parts: readonly string[], machine: string): string;
 }
 
-export interface StorageServerUsage {
+export interface StorageServerActivity {
   readonly activities: readonly {
     /** The text reads like `backup of tank:vm/105 by pve@pbs, for 3 min`. */
     readonly text: string;

@@ -6,13 +6,13 @@ import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
-import { getStorageServerDriver, type StorageServerUsage } from '../server-drivers.ts';
+import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
 
 const idleIntervalMs = 60_000;
 const idleOnceMessage = 'the server is idle; checking again in a minute';
 
 /** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
-const firstIdleObservations = createPerRunState(() => new Map<string, StorageServerUsage & { readonly atMs: number }>());
+const firstIdleObservations = createPerRunState(() => new Map<string, StorageServerActivity & { readonly atMs: number }>());
 
 /**
  * Estimates the longest time that patching the machine may take. Each step counts with twice its usual time, which 19 of 20 steps stay
@@ -32,7 +32,7 @@ export async function listServerActivities(step: MachineStep, context: RunContex
   return (await readUsage(step, context)).activities.map(({ text }) => text);
 }
 
-type UsageWithSchedule = StorageServerUsage & Pick<GuestBackupActivity, 'next'>;
+type UsageWithSchedule = StorageServerActivity & Pick<GuestBackupActivity, 'next'>;
 
 async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
   const usage = await getStorageServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());

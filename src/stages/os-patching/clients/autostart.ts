@@ -37,7 +37,7 @@ const networkFileSystemPattern = /^(nfs4?|cifs|smb3|ceph|glusterfs|fuse\.sshfs)$
  * Lists the mount points that `/etc/fstab` mounts at boot. Network shares marked `nofail` are left out, because they may be missing after a
  * boot. Source: `man fstab`, `man systemd.mount`.
  */
-export const fstabBootMountsQuery: Query<readonly string[]> = textQuery(
+export const mountsExpectedAfterBootQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/fstab'),
   (text, source) =>
     nonEmptyLines(text).flatMap((line) => {

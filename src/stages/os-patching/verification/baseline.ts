@@ -12,7 +12,7 @@ import {
   bootAndInitStartIdQuery,
 } from '../../../clients/linux/os-facts.ts';
 import {
-  fstabBootMountsQuery,
+  mountsExpectedAfterBootQuery,
   processServicesQuery,
   autostartContainersQuery,
   getContainerServiceName,
@@ -148,7 +148,10 @@ async function readAutostartFacts(
 ): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
   // Podman has no daemon, so its containers start at boot only if this service is enabled.
   const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
-  const { owners, mountedAtBoot } = await runQueries(hostShell, { owners: processServicesQuery, mountedAtBoot: fstabBootMountsQuery });
+  const { owners, mountedAtBoot } = await runQueries(hostShell, {
+    owners: processServicesQuery,
+    mountedAtBoot: mountsExpectedAfterBootQuery,
+  });
   const restarted = await runQueryList(hostShell, [
     ...(docker.length === 0 ? [] : [autostartContainersQuery('docker', docker)]),
     ...(ofPodman.length === 0 ? [] : [autostartContainersQuery('podman', ofPodman)]),

@@ -18,7 +18,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
-import { hasGuestWaitedTooLong, canOperateOnGuest, addFailedMoveAttempt, type GuestMoverState } from './mover.ts';
+import { hasGuestWaitedTooLong, canOperateOnGuest, addFailedMoveAttempt, type MigrationStepState } from './mover.ts';
 import { getMigrationBlockersByNode, type MigrationPreconditionCache } from './precondition-cache.ts';
 import { startGuestOperation, findGuestTemporaryChange, recordGuestStopped, getActiveGuestMoves } from './guest-operation.ts';
 import { getFirstGuestOperation, findOnlineFallbackNode, findNodeWhereStartFailed } from './offline-move-phases.ts';
@@ -32,7 +32,7 @@ import {
   listPendingMovesToFreeCapacity,
 } from './reserved-capacity.ts';
 
-export interface DrainState extends GuestMoverState<DrainStep> {
+export interface DrainState extends MigrationStepState<DrainStep> {
   readonly preconditions: MigrationPreconditionCache;
 }
 

@@ -92,7 +92,7 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
     next: (retry) => `${advice}; then: ${retry}`,
   });
   const { clock } = context.runtime.ports;
-  // The wall clock may have been set back since the operation started.
+  // The wait is capped at the grace period, in case the wall clock was set back.
   const leftMs = Math.min(shutdownGracePeriodMs, shutdownGracePeriodMs - (clock.now() - move.startedAtMs));
   const mayWaitLonger = pause === undefined && !areOtherGuestsDown(move, context);
   if (!mayWaitLonger || leftMs <= 0 || listMovesOfGuest(context.state(), move.vmid).at(-1)?.mayStop !== true) throw refusalPause;

@@ -10,7 +10,7 @@ import { findMigrationObstacles, getMigrationOptions } from '../placement/target
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { addFailedMoveAttempt, type GuestMoverState } from './mover.ts';
+import { addFailedMoveAttempt, type MigrationStepState } from './mover.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
@@ -86,7 +86,7 @@ function isNodeAtLeastAsPreferred(guest: GuestFacts, node: string, cluster: Clus
 export async function requestHaMoveHome(
   guest: GuestFacts,
   change: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,
-  mover: GuestMoverState,
+  mover: MigrationStepState,
   cluster: ClusterState,
 ): Promise<void> {
   const { records, context } = mover;

@@ -35,8 +35,8 @@ import { getActiveGuestMoves } from './guest-operation.ts';
 import { GuestMoveRecords, type FailedMoveAttempt } from './guest-records.ts';
 import { pollGuestOperation, type GuestOperationResult } from './operation-result.ts';
 
-/** A step that moves guests keeps this state in memory between rounds. */
-export interface GuestMoverState<S extends Step = Step> {
+/** The in-memory state of a drain or return step, kept across the iterations of its polling loop. */
+export interface MigrationStepState<S extends Step = Step> {
   readonly step: S;
   readonly context: RunContext;
   /** This is a monotonic time (`clock.elapsed()`). */
@@ -47,7 +47,7 @@ export interface GuestMoverState<S extends Step = Step> {
   lastPoll: GuestPollState;
 }
 
-export function createGuestMoverState<S extends Step>(step: S, context: RunContext): GuestMoverState<S> {
+export function createGuestMoverState<S extends Step>(step: S, context: RunContext): MigrationStepState<S> {
   return {
     step,
     context,
@@ -59,7 +59,7 @@ export function createGuestMoverState<S extends Step>(step: S, context: RunConte
 }
 
 /** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
-export const getGuestMoverResultsByStep = createPerRunState(() => new Map<StepId, StepProbeResult>());
+export const getMigrationResultsByStep = createPerRunState(() => new Map<StepId, StepProbeResult>());
 
 export type GuestMoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
 
@@ -104,7 +104,11 @@ export const guestMoverPollIntervalMs = 1000;
  * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
  * @throws ProcessStoppedError if the process is asked to stop.
  */
-export async function moveGuests(mover: GuestMoverState, strategy: GuestMoverStrategy, deadlineMs: number): Promise<GuestMoverRoundResult> {
+export async function moveGuests(
+  mover: MigrationStepState,
+  strategy: GuestMoverStrategy,
+  deadlineMs: number,
+): Promise<GuestMoverRoundResult> {
   const { step, context } = mover;
   const { clock } = context.runtime.ports;
   const { silenceMs = Number.POSITIVE_INFINITY } = getStepLimits(
@@ -171,7 +175,7 @@ function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs
   return { type: 'warned', subject: node, what, next: `check the cause; the run ${waits}` };
 }
 
-async function runRound(mover: GuestMoverState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {
+async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {
   const { context } = mover;
   const { clock } = context.runtime.ports;
   // Operations are polled before the cluster is observed. A guest that arrives in between still counts as moving and is not sent twice.
@@ -202,7 +206,7 @@ async function runRound(mover: GuestMoverState, strategy: GuestMoverStrategy): P
   }
 }
 
-function listAwaitedMoves({ records, context }: GuestMoverState): readonly GuestMove[] {
+function listAwaitedMoves({ records, context }: MigrationStepState): readonly GuestMove[] {
   return getActiveGuestMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
 }
 
@@ -210,7 +214,7 @@ function listAwaitedMoves({ records, context }: GuestMoverState): readonly Guest
  * Polls one operation and passes its result to the strategy. A PauseError is stored instead of thrown, so that the run only pauses once all
  * active operations have ended.
  */
-async function pollAndHandleMove(move: GuestMove, mover: GuestMoverState, strategy: GuestMoverStrategy): Promise<void> {
+async function pollAndHandleMove(move: GuestMove, mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<void> {
   try {
     const result = await pollGuestOperation(move, mover.context, () => strategy.onCommandSuccess?.(move));
     if (result.kind === 'arrived') await strategy.onArrived(move, result.on);
@@ -237,14 +241,14 @@ function mergePauses({ code, reason }: PauseError, { reason: other, draft }: Pau
 }
 
 /** @returns The number of failed attempts for this guest so far. */
-export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: GuestMoverState): number {
+export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: MigrationStepState): number {
   const record = records.get(vmid);
   record.failedAttempts = [...record.failedAttempts, attempt];
   return record.failedAttempts.length;
 }
 
 /** Marks the guest as blocked, and returns whether it has now been blocked for at least `timeoutMs`. */
-export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: GuestMoverState): boolean {
+export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: MigrationStepState): boolean {
   const now = context.runtime.ports.clock.elapsed();
   const record = records.get(vmid);
   record.blockedSinceMs ??= now;
@@ -252,7 +256,7 @@ export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records
 }
 
 /** Returns whether the guest is unlocked and its retry delay has passed. */
-export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: GuestMoverState): boolean {
+export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: MigrationStepState): boolean {
   return lock === undefined && records.get(vmid).retryAtMs <= context.runtime.ports.clock.elapsed();
 }
 

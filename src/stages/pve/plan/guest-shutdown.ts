@@ -118,7 +118,7 @@ function drainsBeforeUpgrade(steps: readonly Step[]): boolean {
 }
 
 /** Returns whether the drain has skipped guests with a shutdown policy and they have not been stopped yet. */
-export function isGuestShutdownPending(steps: readonly Step[], isDone: (step: Step) => boolean): boolean {
+export function hasGuestsLeftToShutDown(steps: readonly Step[], isDone: (step: Step) => boolean): boolean {
   const stop = steps.find(({ kind }) => kind === 'stop-guests');
   return stop === undefined ? steps.some((step) => step.kind === 'drain' && step.sparesStopped === true) : !isDone(stop);
 }

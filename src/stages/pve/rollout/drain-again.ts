@@ -6,7 +6,7 @@ import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Step, StepKind } from '../../../model/plan/step.ts';
 import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
-import { isGuestShutdownPending, skipShutdownInDrains, repeatGuestShutdown, findEarlyShutdownReason } from '../plan/guest-shutdown.ts';
+import { hasGuestsLeftToShutDown, skipShutdownInDrains, repeatGuestShutdown, findEarlyShutdownReason } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
@@ -53,7 +53,7 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedStepGro
 function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {
   const { steps: known, loans } = context.state();
   const isSpared =
-    isGuestShutdownPending(wave.steps, (step) => isStepDone(step, context)) ||
+    hasGuestsLeftToShutDown(wave.steps, (step) => isStepDone(step, context)) ||
     sparesNewlyStartedGuests(findStepOfKind(wave, 'upgrade'), context);
   const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, loans, isSpared);
   const last = findStepOfKind(wave, 'stop-guests');

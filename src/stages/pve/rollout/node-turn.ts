@@ -15,7 +15,7 @@ import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model
 import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
 import { buildNodeBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsThroughUpgrade } from '../plan/node-steps.ts';
-import { listGuestsToShutDown, isGuestShutdownPending, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
+import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 import { decideReboot } from '../plan/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
@@ -150,7 +150,7 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const wasEmptied = before.steps.some((step) => step.kind === 'drain');
   // Guests may be running on the drained node again, because it booted after a power failure or because someone started them.
   const { config } = context.runtime;
-  const isSpared = isGuestShutdownPending(before.steps, () => false);
+  const isSpared = hasGuestsLeftToShutDown(before.steps, () => false);
   const shutDown = listGuestsToShutDown(node, cluster, config);
   const runningAgain = listGuestsToEvacuate(cluster, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
   const emptied = !wasEmptied ? 'no' : runningAgain.length === 0 ? 'yes' : 'and-used-again';

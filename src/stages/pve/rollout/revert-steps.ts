@@ -7,9 +7,8 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 /**
  * Plans what to revert when a run pauses.
  *
- * If the administrator asked for the pause in the middle of a turn, most temporary changes stay. Only those that would do harm while
- * waiting are reverted: guests that were stopped for the node, reboot guards that would raise an alert, and services that were taken
- * offline for a machine.
+ * If the administrator pauses partway through a node, most temporary changes stay. The run only undoes what would do harm while it waits:
+ * it starts stopped guests, disarms the alert for a node that does not return, and brings offline services back.
  */
 export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[] {
   const loans = listChangesToRevertAtPause(state);

@@ -15,7 +15,7 @@ import {
   canOperateOnGuest,
   moveGuests,
   guestMoverPollIntervalMs,
-  getGuestMoverResultsByStep,
+  getMigrationResultsByStep,
   type GuestMoverStrategy,
   type GuestMoverRoundResult,
   type MoveDispatchResult,
@@ -82,7 +82,7 @@ interface DrainStepState extends DrainState {
 export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
     // Discard the result of any earlier drain of this node by the same process.
-    getGuestMoverResultsByStep(context).delete(step.id);
+    getMigrationResultsByStep(context).delete(step.id);
     // The cached cluster state may be outdated after a resume.
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     const drain: DrainStepState = {
@@ -113,7 +113,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   },
   probe: async (step, _remembered, context) => {
     const { id, node } = step;
-    const finalResult = getGuestMoverResultsByStep(context).get(id);
+    const finalResult = getMigrationResultsByStep(context).get(id);
     if (finalResult !== undefined) return finalResult;
     const observed = await refreshClusterState(context);
     const { guests, snapshot: cluster } = observed;
@@ -138,7 +138,7 @@ export const drainHandler: StepHandler<DrainStep> = {
 };
 
 /**
- * Shuts down the guests that the drain left running until the reboot. The reboot checks must pass first, so that the guests are not down
+ * Just before the reboot, shuts down the guests that the drain left running. The reboot checks must pass first, so that the guests are not down
  * while the run waits for those checks.
  */
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
@@ -191,7 +191,7 @@ async function dispatchDrainMoves(
     if (starting !== undefined) return { done: false, seen: starting, waiting: [], hasIdleGuests: true, hasFreeSlot: true };
     // The node has rebooted, and the following steps need its current state.
     if (booted.has(node)) await context.refreshClusterState();
-    getGuestMoverResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
+    getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
     return { done: true };
   }
   assertMaintenanceInTime(pendingMaintenance, cluster, drain);

@@ -17,12 +17,12 @@ import {
   moveGuests,
   addFailedMoveAttempt,
   guestMoverPollIntervalMs,
-  getGuestMoverResultsByStep,
+  getMigrationResultsByStep,
   type GuestMoverStrategy,
   type GuestMoverRoundResult,
   type MoveDispatchResult,
   type FailedGuestOperation,
-  type GuestMoverState,
+  type MigrationStepState,
 } from '../migration/mover.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
@@ -67,7 +67,7 @@ const operationRetryDelayMs = 60_000;
  */
 const storageTimeoutMs = 5 * 60_000;
 
-interface ReturnState extends GuestMoverState<ReturnGuestsStep> {
+interface ReturnState extends MigrationStepState<ReturnGuestsStep> {
   /** These guests were still away in the last round. */
   away: readonly AwayGuest[];
   clusterObservedAtMs: number;
@@ -84,7 +84,7 @@ interface AwayGuest {
 export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
   run: async (step, _remembered, context) => {
     const { clock } = context.runtime.ports;
-    getGuestMoverResultsByStep(context).delete(step.id);
+    getMigrationResultsByStep(context).delete(step.id);
     const deadlineMs = clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
     if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
@@ -136,7 +136,7 @@ async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): 
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
   const titles = [...getActiveGuestMoves(context), ...away].map(({ title }) => title);
   if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
-  const settled = getGuestMoverResultsByStep(context).get(step.id);
+  const settled = getMigrationResultsByStep(context).get(step.id);
   if (settled !== undefined) return settled;
   const { snapshot: cluster, guests } = await refreshClusterState(context);
   const unsettled = findUnsettledHaState(step.node, cluster);
@@ -161,7 +161,7 @@ function finishIfNothingToReturn(
   const isUnused = ha.known && ha.value.kind === 'unused' && getHaServicesBeforeMaintenance(step.node, context).size === 0;
   if (activeMoves.length > 0 || listGuestChangesToRevert(step, context).length > 0 || !isUnused) return undefined;
   if (pause !== undefined) throw pause;
-  getGuestMoverResultsByStep(context).set(step.id, { yes: true });
+  getMigrationResultsByStep(context).set(step.id, { yes: true });
   return { done: true };
 }
 
@@ -177,7 +177,7 @@ async function dispatchReturnMoves(
   const away = await listGuestsStillAway(activeMoves, guests, mover);
   const waiting = away.map(({ guest }) => guest);
   if (unsettled === undefined)
-    getGuestMoverResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
+    getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
   if (away.length === 0 && activeMoves.length === 0 && unsettled === undefined) {
     const isOnline = getNodeOrThrow(cluster, step.node).online;
     const seen = isOnline ? await describePendingHaContainerStart(step.node, observed, context, 'back') : undefined;

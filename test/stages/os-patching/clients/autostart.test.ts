@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  fstabBootMountsQuery,
+  mountsExpectedAfterBootQuery,
   processServicesQuery,
   autostartContainersQuery,
   getContainerServiceName,
@@ -37,7 +37,7 @@ test('counts only the fstab entries that are mounted at every boot', () => {
     'nas:/photos /mnt/photos nfs4 nofail 0 0',
     '//nas/docs\t/mnt/docs\tcifs\tcredentials=/root/smb 0 0',
   ];
-  assert.deepEqual(parsed(fstabBootMountsQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
+  assert.deepEqual(parsed(mountsExpectedAfterBootQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
 });
 
 test('leaves out on-demand and per-login mounts', () => {

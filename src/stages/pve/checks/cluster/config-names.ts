@@ -81,7 +81,7 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult 
   const reserve = config.limits.memory_reserve_percent;
   if (sizes.length === 0 || totals.length < nodes.length) return [];
   const [smallest, maxCapacityBytes] = [Math.min(...sizes), Math.max(...totals) * (1 - reserve / 100)];
-  // If the guests would not fit with the default reserve either, they are too large and the memory check reports that.
+  // The configured reserve is blamed only if the guests would fit with the default one. Otherwise the memory check reports them.
   if (smallest <= maxCapacityBytes || smallest > Math.max(...totals) * (1 - defaultReservePercent / 100)) return [];
   return {
     severity: 'blocker',
