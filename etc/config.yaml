@@ -305,8 +305,8 @@
 #   (whole number, 1 to 16)
 #  guests_at_once: 4
 
-#   How many guests are moved off a node, or back to it, at the same time. `max_workers` in datacenter.cfg is
-#   never exceeded, moves by the HA manager included.
+#   The maximum number of guests that migrate off a node, or back to it, at once. The total, including HA
+#   migrations, never exceeds `max_workers` in datacenter.cfg.
 #   (whole number, 1 to 16)
 #  moves_at_once: 2
 

@@ -327,7 +327,7 @@ const keysSchema = z.strictObject({
         2,
         1,
         16,
-        'How many guests are moved off a node, or back to it, at the same time. `max_workers` in datacenter.cfg is never exceeded, moves by the HA manager included.',
+        'The maximum number of guests that migrate off a node, or back to it, at once. The total, including HA migrations, never exceeds `max_workers` in datacenter.cfg.',
       ),
       moves_to_one: integerKey(
         2,

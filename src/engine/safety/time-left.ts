@@ -35,7 +35,7 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
       what: `${machine} was not started: it would not finish before the maintenance window closes`,
-      seen: `${needed}, ${formatDuration(window.leftMinutes * 60_000)} are left, and it would end ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)} too late`,
+      seen: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
       next: `make the window longer, or wait: ${nextWindowHint}`,
     });
   // Pauses do not count towards the time limit, because the next window may be a week away.

@@ -90,7 +90,7 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
   rejoin: {
     deadlineKeys: ['rejoin'],
     attempts: 'other',
-    awaited: 'cluster membership, services, storages, HA and Ceph to be as before',
+    awaited: 'cluster membership, services, storages, HA and Ceph to recover',
     usuallyS: 60,
     work: 'waiting for healthy nodes',
     restoresNode: true,

@@ -153,7 +153,7 @@ export function listClusterRecoveryProblems(
           ? []
           : [`${members.ownNode} has had no contact with the cluster since its pve-cluster service started`]
         : [
-            ...members.nodes.filter((member) => !member.online).map((member) => `${member.name} is not a member of the cluster`),
+            ...members.nodes.filter((member) => !member.online).map((member) => `${member.name} is offline in the cluster`),
             ...(members.quorate ? [] : ['the cluster has no quorum']),
           ],
     ),

@@ -168,7 +168,7 @@ const wrongOutside: readonly (readonly [description: string, differs: Partial<Cl
   [
     'a node that is no member',
     { members: knownValue({ ...members, nodes: members.nodes.map((each) => ({ ...each, online: each.name !== 'pve3' })) }) },
-    ['pve3 is not a member of the cluster'],
+    ['pve3 is offline in the cluster'],
   ],
   ['a cluster without quorum', { members: knownValue({ ...members, quorate: false }) }, ['the cluster has no quorum']],
   [

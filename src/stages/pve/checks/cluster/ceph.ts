@@ -131,7 +131,7 @@ function checkCephHealth(ceph: PresentCeph, context: PreflightContext): readonly
     findings.push({
       severity: 'warning',
       subject: 'cluster',
-      what: `${formatList(ceph.flags ?? [])} is set for the whole Ceph cluster`,
+      what: `cluster-wide Ceph flags are set: ${formatList(ceph.flags ?? [])}`,
       seen: 'proxroll did not set it and will not unset it',
       next: `if it is no longer needed: ${(ceph.flags ?? []).map((flag) => `ceph osd unset ${flag}`).join('; ')}`,
     });

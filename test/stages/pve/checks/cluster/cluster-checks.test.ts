@@ -564,7 +564,7 @@ testCheck('ceph', [
   [
     'noout of the whole cluster by another program is changing packages is said',
     { snapshot: ceph({ health: 'HEALTH_WARN', checks: ['OSDMAP_FLAGS'], flags: ['noout'] }) },
-    ['warning', /noout is set for the whole Ceph cluster/, /ceph osd unset noout/],
+    ['warning', /cluster-wide Ceph flags are set: noout/, /ceph osd unset noout/],
   ],
   ['an error stops the run', { snapshot: ceph({ health: 'HEALTH_ERR', checks: ['OSD_FULL'] }) }, ['blocker', /OSD_FULL/]],
   [
