@@ -8,7 +8,7 @@ import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import { formatBytes } from '../text/format.ts';
 import type { MachinePlan, NodePlan, Plan } from './plan.ts';
-import { fastRebootLabels, getShortStepKind, type ExporterRef, type NetworkDeviceRef, type RebootStep } from './step.ts';
+import { fastRebootLabels, getShortStepKind, type ExporterRef, type MachineStep, type NetworkDeviceRef, type RebootStep } from './step.ts';
 
 interface PlanFact {
   /** The name of the machine, or `order` for the order of all machines. */
@@ -67,8 +67,15 @@ function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFa
     createStepsFact(steps.map(({ kind }) => getShortStepKind(kind))),
     ...(device === undefined ? [] : listDeviceFacts(device, gets)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
+    ...steps.flatMap(listDependantFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),
   ];
+}
+
+/** Lists the guests that the step shuts down. They are sorted, because the cluster reports its guests in no fixed order. */
+function listDependantFacts({ kind, dependants = [] }: MachineStep): readonly MachineFact[] {
+  if (getShortStepKind(kind) !== 'shut-guests') return [];
+  return [...dependants].sort((a, b) => a.vmid - b.vmid).map(({ title }) => ({ data: ['dependant', title], what: `shuts down ${title}` }));
 }
 
 function createStepsFact(kinds: readonly string[]): MachineFact {

@@ -8,7 +8,7 @@ import {
   computePlanDigest,
 } from '../../../src/model/plan/plan-facts.ts';
 import type { MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
-import type { ExporterRef, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
+import type { ExporterRef, MachineStep, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
 import {
   buildMachineStep,
   buildTestMachinePlan,
@@ -196,6 +196,34 @@ test('gives the unrounded form of a difference for the JSON output', () => {
     { about: 'pve2', what: 'ct 103: shutdown', exactly: 'ct 103: shutdown', change: 'new' },
     { about: 'pve3', what: 'not planned: it does not answer', exactly: 'not planned', change: 'new' },
   ]);
+});
+
+const withNasStep = (step: MachineStep) =>
+  buildTestPlan({ tracks: [], machines: [{ stage: 'machines', node: 'nas', gets: [], steps: [step] }] });
+const withDependants = (vmids: readonly number[], kind = 'machines:shut-guests') => {
+  const dependants = vmids.map((vmid) => ({ kind: 'qemu', vmid, title: `vm ${vmid} (db)` }) as const);
+  return withNasStep({ ...buildMachineStep(kind), dependants });
+};
+
+test('treats a plan that shuts down another guest for a machine as a different plan', () => {
+  const [before, after] = [withDependants([101]), withDependants([101, 102])];
+  assert.deepEqual(diffPlans(before, after), [{ about: 'nas', what: 'shuts down vm 102 (db)', change: 'new' }]);
+  assert.equal(referenceMatchesPlan({ digest: computePlanDigest(before), plan: before }, after), false);
+  assert.equal(plansDifferOnlyInPackages(before, after), false);
+});
+
+test('computes the same digest for any order of the guests that are shut down for a machine', () => {
+  assert.equal(computePlanDigest(withDependants([101, 102, 1000])), '5f959d8e206d');
+  assert.equal(computePlanDigest(withDependants([102, 1000, 101])), '5f959d8e206d');
+});
+
+test('ignores the dependants of steps that shut nothing down', () => {
+  assert.deepEqual(diffPlans(withDependants([101], 'machines:start-guests'), withDependants([102], 'machines:start-guests')), []);
+});
+
+test('accepts a step that shuts down guests but lists none', () => {
+  const plan = withNasStep(buildMachineStep('machines:shut-guests'));
+  assert.deepEqual(diffPlans(plan, withDependants([])), []);
 });
 
 test('accepts a machine without steps', () => {
