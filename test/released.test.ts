@@ -127,12 +127,31 @@ for (const release of readdirSync(folder)) {
     assert.deepEqual(await probeWebRoutes(routes), routes);
   });
 
+  const restoreApproval = async (name: string) => {
+    const service = await createTimerService(readFileSync(new URL(`${release}/approvals/${name}.yaml`, folder), 'utf8'));
+    const { files } = service.disk;
+    for (const [path, text] of Object.entries(read(`approvals/${name}`) as Readonly<Record<string, string>>)) files.set(path, text);
+    const { digest } = JSON.parse(files.get('approved.json') ?? '') as { digest: string };
+    return { service, digest };
+  };
+
+  for (const options of [[], ['--dry-run']])
+    test(`${['run', ...options].join(' ')} --plan accepts the digest that ${release} gave an unchanged plan`, async () => {
+      const { service, digest } = await restoreApproval('nodes-and-guests');
+      const { exit, err } = await service.calls(['run', ...options, '--plan', digest]);
+      assert.equal(exit, Exit.ok, err);
+    });
+
+  test(`the web page starts an unchanged plan by the digest that ${release} gave it`, async () => {
+    const { service, digest } = await restoreApproval('nodes-and-guests');
+    assert.deepEqual(await service.wishes({ wish: 'start', plan: digest }), { said: 'The run is starting' });
+    assert.equal(await service.ends(), Exit.ok, service.log);
+  });
+
   for (const [name, machines] of Object.entries(approvedMachines))
     test(`the timer carries out a plan that was approved with ${release}: ${name}`, async () => {
-      const service = await createTimerService(readFileSync(new URL(`${release}/approvals/${name}.yaml`, folder), 'utf8'));
+      const { service, digest } = await restoreApproval(name);
       const { files } = service.disk;
-      for (const [path, text] of Object.entries(read(`approvals/${name}`) as Readonly<Record<string, string>>)) files.set(path, text);
-      const { digest } = JSON.parse(files.get('approved.json') ?? '') as { digest: string };
       const diff = await service.calls(['plan', 'diff', digest, digest]);
       assert.deepEqual([diff.exit, diff.err], [Exit.ok, ''], 'the kept plan must still open');
       service.startedByTimer = true;

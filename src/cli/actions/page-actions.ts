@@ -1,5 +1,4 @@
 /** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
-import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -12,6 +11,7 @@ import type { CliActions, WebUiProcessHooks, PlanResult } from '../interfaces.ts
 import { connectIgnoringMaintenanceWindows, approveSavedPlan } from '../commands/approve.ts';
 import { performPageActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../plan-output.ts';
+import { previewAdmission } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runRehearseCommand } from '../commands/rehearse.ts';
 import { listProblemsAcceptedByResume } from '../commands/resume.ts';
@@ -134,7 +134,7 @@ async function start(session: CliSession, digest: string): Promise<WebUiActionRe
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
   const { findings, plan } = await buildFreshPlan(actions);
-  const preview = admitRun({ trigger: { kind: 'operator', plan: digest }, config: await session.config(), findings, plan });
+  const preview = await previewAdmission(session, actions, digest, { findings, plan });
   const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
   if (blocker !== undefined) throw toStartRefusal(blocker);
   if (preview.kind === 'plan-changed') {

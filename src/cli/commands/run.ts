@@ -1,7 +1,6 @@
 import { Option, type Command } from 'commander';
 import { parseConfigText } from '../../config/load.ts';
 import { defaultConfigFile } from '../../config/source.ts';
-import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -15,6 +14,7 @@ import { watchRun } from '../watch-run.ts';
 import { addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
 import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
+import { previewAdmission } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
@@ -62,7 +62,7 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
     onEvent: (entry, state) => view.showEntry(entry, state),
   });
   if ('plan' in outcome) {
-    const preview = admitRun({ trigger, config: await session.config(), findings: outcome.findings, plan: outcome.plan });
+    const preview = await previewAdmission(session, actions, approved, outcome);
     if (preview.kind === 'plan-changed')
       throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
   }
@@ -93,9 +93,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
-  // This early check only avoids starting a run that would be refused. The service repeats the check once it holds the cluster lock.
-  const trigger = { kind: 'operator', ...omitUndefined({ plan: approved }) } as const;
-  const preview = admitRun({ trigger, config: await session.config(), findings, plan });
+  const preview = await previewAdmission(session, actions, approved, { findings, plan });
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, { node });
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), earlier);
   if (json) session.printNotice(text);
