@@ -3,6 +3,7 @@
  * a bug. Each removed value is replaced by the same placeholder wherever it appears.
  */
 import type { Config } from '../../config/schema.ts';
+import { clusterHoldPath, nodeHoldPath } from '../../model/cluster/hold.ts';
 import { secretPatterns } from '../../model/text/redact.ts';
 import {
   proxmoxAccountPattern,
@@ -50,7 +51,7 @@ type Files = Readonly<Record<string, string>>;
 export function createAnonymiser(files: Files, config: Config, redact: (text: string) => string): Anonymiser {
   const placeholders = new Placeholders();
   const steps: readonly ((text: string) => string)[] = [
-    createHoldTextRemover(files, config.hold_paths, placeholders),
+    createHoldTextRemover(files, listHoldPaths(config), placeholders),
     (text) => redact(text).replaceAll('[secret]', () => placeholders.replace('configured secret', '')),
     (text) => removeGuestNames(text, placeholders),
     (text) => removePrivatePatterns(text, placeholders),
@@ -89,6 +90,13 @@ class Placeholders {
   }
 }
 
+/** Guests and other machines may have hold files of their own. */
+function listHoldPaths({ hold_paths, guests, machines }: Config): readonly string[] {
+  const settings = [...Object.values(guests.patch), ...Object.values(machines)];
+  const ownPaths = settings.flatMap((entry) => (typeof entry === 'object' && 'hold_paths' in entry ? (entry.hold_paths ?? []) : []));
+  return [nodeHoldPath, clusterHoldPath, ...hold_paths, ...ownPaths];
+}
+
 /**
  * Removes the contents of hold files. The texts to remove are collected from the JSON files, where each one runs from the hold file's path
  * to the end of the JSON string.
@@ -98,7 +106,8 @@ function createHoldTextRemover(
   paths: readonly string[],
   placeholders: Placeholders,
 ): (text: string) => string {
-  const pathPrefix = `(?:${paths.map(escapeRegExp).join('|')})(?:\\s+says)?:`;
+  // Runs stored by 0.3.0 contain the wording "in it".
+  const pathPrefix = `(?:${paths.map(escapeRegExp).join('|')})(?:\\s+(?:says|exists|in\\s+it))?:`;
   const values = new RegExp(`${pathPrefix} ((?:[^"\\\\]|\\\\.)+)"`, 'g');
   const quoted = Object.entries(files).flatMap(([name, text]) =>
     /\.jsonl?$/.test(name) ? [...text.matchAll(values)].map(([, value]) => JSON.parse(`"${value ?? ''}"`) as string) : [],
@@ -180,7 +189,7 @@ const privatePatterns: readonly (readonly [what: RedactionCategory, shape: RegEx
     /(?<![\w.+~-])(?=[A-Za-z0-9_+/=-]{0,200}[A-Z])(?=[A-Za-z0-9_+/=-]{0,200}[a-z])(?=[A-Za-z0-9_+/=-]{0,200}\d)[A-Za-z0-9_+/=]{20,}(?![\w.])/g,
   ],
   // Findings quote the text that a user wrote into a hold file.
-  ['user-written text', /(?<=\/hold(?: says)?: )(?!\[)[^"\\\n]+/g],
+  ['user-written text', /(?<=\/hold(?: says| exists| in it)?: )(?!\[)[^"\\\n]+/g],
   ['e-mail address', /(?<![\w.+-])[\w.+-]+@[\w-]+(?:\.[\w-]+)+/g],
   ['address', /\b(?:\d{1,3}\.){3}\d{1,3}\b/g],
   ['address', /\b(?:[0-9a-f]{1,4}:){4,7}[0-9a-f]{1,4}\b|\b(?:[0-9a-f]{1,4}:){1,6}:(?:[0-9a-f]{1,4}:?){0,6}[0-9a-f]{1,4}\b/gi],

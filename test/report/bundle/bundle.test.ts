@@ -106,6 +106,25 @@ test('a name or a user-written text must be gone also where a line broke in it, 
   assert.equal(made.taken.find(({ what }) => what === 'user-written text')?.different, 2);
 });
 
+for (const why of [
+  'the machine is on hold because /etc/proxroll/hold exists: reason: payroll audit, by alice',
+  'held by /etc/proxroll/hold in it: reason: payroll audit, by alice',
+  '/etc/proxroll/maintenance says: reason: payroll audit, by alice',
+  'the machine is on hold because /srv/machine-busy exists: reason: payroll audit, by alice',
+  'the machine is on hold because /srv/guest-busy exists: reason: payroll audit, by alice',
+])
+  test(`removes the hold text from "${why}"`, () => {
+    const files = { 'plan.json': JSON.stringify({ left: [{ why }] }), 'report.txt': why.replaceAll(' ', '\n    ') };
+    const text = textOf(
+      bundled(untilPaused, files, {
+        machines: { nas: { kind: 'linux', host: '192.0.2.5', hold_paths: ['/srv/machine-busy'] } },
+        guests: { patch: { 101: { name: 'db', hold_paths: ['/srv/guest-busy'] } } },
+      }),
+    );
+    assert.doesNotMatch(text, /payroll|alice/);
+    assert.match(text, /: \[user-written text 1\]/);
+  });
+
 test('the archive must say itself what was taken out, and what is known as a secret must be gone', () => {
   const made = bundled([...untilPaused, [1521, { type: 'warned', subject: 'pve1', what: 'it is known', next: '' }]]);
   assert.doesNotMatch(textOf(made), /is known/);
