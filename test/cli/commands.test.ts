@@ -581,15 +581,15 @@ test('resume must start the service only when nobody carries the run', async () 
   assert.deepEqual(
     [free.asked, carried.asked],
     [
-      ['readRuns', 'isServiceActive', 'startService {"nodes":[]}', 'followRun'],
-      ['readRuns', 'isServiceActive', 'followRun'],
+      ['isServiceActive', 'readRuns', 'startService {"nodes":[]}', 'followRun'],
+      ['isServiceActive', 'readRuns', 'followRun'],
     ],
   );
 });
 
 test('resume without an unfinished run must start nothing', async () => {
   const { err, exit, asked } = await runFakeCli(['resume'], { actions: stored(finished) });
-  assert.deepEqual({ err, exit, asked }, { err: 'There is no paused run to resume.\n', exit: 0, asked: ['readRuns'] });
+  assert.deepEqual({ err, exit, asked }, { err: 'There is no paused run to resume.\n', exit: 0, asked: ['isServiceActive', 'readRuns'] });
 });
 
 test('status must say that a run is being cancelled, by whom, and what is still to undo', async () => {

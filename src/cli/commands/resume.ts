@@ -12,13 +12,15 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the outcome as JSON')
     .action(async ({ json }: { json?: true }) => {
       const actions = await session.connect();
+      // The service is checked first. Otherwise a run that ends between the two reads would look interrupted, and a new run would start.
+      const isRunning = await actions.isServiceActive();
       const state = await findNewestUnfinishedRun(actions);
       if (state === undefined) {
         if (json) session.printJson({ phase: 'none' });
         session.printNotice('There is no paused run to resume.');
         return;
       }
-      if (!(await actions.isServiceActive())) {
+      if (!isRunning) {
         for (const text of listProblemsAcceptedByResume(state)) session.printNotice(text);
         await actions.startService({ nodes: [] });
       }
