@@ -102,6 +102,7 @@ export async function connect(
     ...omitUndefined({ caller }),
     listener: await createRunListener(runtime, loaded, log),
     redact: loaded.redact,
+    warn: (text) => log.warn(text),
     writeTextfile: (text) => writeMetricsTextfile(config.metrics.textfile_folder, text),
     serveMetrics,
     getStopSignal: () => {

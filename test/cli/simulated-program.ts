@@ -310,6 +310,7 @@ export class SimulatedProgram {
         globals,
         ...omitUndefined({ caller: globals.caller ?? to.caller }),
         redact,
+        warn: (text) => log.warn(text),
         getStopSignal: () => new AbortController().signal,
         setServiceStatus: (text) => void this.status.push(redact(text)),
         listener: combineRunListeners([

@@ -72,6 +72,7 @@ const actions = createCliActions(
     redact: (text) => text,
     getStopSignal: () => new AbortController().signal,
     setServiceStatus: never,
+    warn: never,
     listener: {
       onClusterState: never,
       onEvent: never,

@@ -24,7 +24,7 @@ import {
 import { getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
-import { deleteRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
+import { deleteRunRequest, deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import {
   findUnfinishedRun,
   listRuns,
@@ -38,7 +38,7 @@ import {
 } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import { restrictToStages, listStageNames, type Runtime } from '../../engine/runtime.ts';
-import { startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
+import { localLockHolder, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
@@ -69,6 +69,8 @@ export interface CliActionDependencies {
    */
   readonly caller?: string;
   readonly setServiceStatus: (text: string) => void;
+  /** Logs a problem that does not change the outcome of the command. */
+  readonly warn: (text: string) => void;
   readonly listener: RunListener;
   /** Returns the path of the written file, or `undefined` if its folder does not exist. */
   readonly writeTextfile: (text: string) => Promise<string | undefined>;
@@ -90,6 +92,7 @@ export function createCliActions(
     setServiceStatus: tellStatus,
     listener: outward,
     redact,
+    warn,
     writeTextfile,
     serveMetrics,
   }: CliActionDependencies,
@@ -141,6 +144,7 @@ export function createCliActions(
             stop: heedStop(),
             listener: outward,
             redact,
+            warn,
             ...omitUndefined({ by: (await readAndClearRequestingUser(store)) ?? caller }),
           }),
     readLastStart: () => readLastStartAttempt(store),
@@ -173,14 +177,17 @@ export function createCliActions(
         );
       await assertTimerIsNotWaiting();
       await saveRunRequest(store, { nodes, ...requestOptions, ...omitUndefined({ plan }) });
-      // Resuming discards any pause or stop request that was left when the previous process died.
-      await clearControlRequest(store);
-      await saveRequestingUser(store, caller);
       try {
+        // Resuming discards any pause or stop request that was left when the previous process died.
+        await clearControlRequest(store);
+        await saveRequestingUser(store, caller);
         await startUnit();
       } catch (error) {
+        await deleteUnusedRunRequest(store, warn);
         // The saved user name is cleared, so that the next start of the service is not attributed to this user.
-        await saveRequestingUser(store, undefined);
+        await saveRequestingUser(store, undefined).catch((failure: unknown) =>
+          warn(`cannot clear the saved user name: ${String(failure)}`),
+        );
         throw error;
       }
     },
@@ -339,7 +346,8 @@ async function executeRunInProcess(
     by,
     listener: outward,
     redact,
-  }: Pick<CliActionDependencies, 'listener' | 'redact'> & { readonly stop: AbortSignal; readonly by?: string },
+    warn,
+  }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & { readonly stop: AbortSignal; readonly by?: string },
 ): Promise<RunCommandOutcome> {
   const outcome = await startOrResumeRun(
     { ...runtime, flushNotifications: () => outward.waitForPending() },
@@ -359,6 +367,7 @@ async function executeRunInProcess(
       onClusterState: (clusterState) => outward.onClusterState(clusterState),
     },
   ).catch(async (error: unknown) => {
+    await deleteUnusedRunRequest(runtime.ports.store, warn);
     outward.onError(error);
     await outward.flush(stop.aborted);
     throw error;
@@ -368,6 +377,8 @@ async function executeRunInProcess(
   // The saved request is kept as long as its run is, or may be, unfinished.
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
   if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
+  // If another local process holds the lock, the request belongs to that process.
+  if (outcome.kind === 'busy' && outcome.holder !== localLockHolder) await deleteUnusedRunRequest(runtime.ports.store, warn);
   if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
     const written = await writeReportFiles(runtime.ports.store, outcome.state.run, redact);
     options.onReport?.(written);

@@ -3,6 +3,7 @@
  * unfinished, so the run keeps its options after the local node reboots.
  */
 import type { StateStore } from '../../ports/store.ts';
+import { findUnfinishedRun } from '../journal/stored-runs.ts';
 
 /** `EnvironmentFile=` in `proxroll.service` refers to this file in the state directory. */
 const path = 'request.env';
@@ -44,6 +45,19 @@ export async function saveRunRequest(store: StateStore, request: RunRequest): Pr
 
 export async function deleteRunRequest(store: StateStore): Promise<void> {
   await store.remove(path);
+}
+
+/**
+ * Deletes the request after a failed start unless a run is unfinished, so that its options do not apply to the next timer run. A failure is
+ * passed to `warn` instead of being thrown, because it must not hide why the start failed.
+ */
+export async function deleteUnusedRunRequest(store: StateStore, warn: (text: string) => void): Promise<void> {
+  try {
+    if ((await findUnfinishedRun(store)) === undefined) await deleteRunRequest(store);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    warn(`the next run may use the options of this start (${why}); if no run is unfinished, delete ${path} in the state directory`);
+  }
 }
 
 /** Returns true if systemd passes the argument on unchanged, without splitting or expanding it. */

@@ -31,6 +31,9 @@ import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 
+/** The holder in a `busy` outcome if the lock on the state directory is taken, as opposed to the cluster lock. */
+export const localLockHolder = 'another proxroll on this node';
+
 /**
  * Starts a new run, or resumes the unfinished one if there is one.
  *
@@ -40,7 +43,7 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
   const { ports } = baseRuntime;
   const runtime: Runtime = { ...baseRuntime, ports: { ...ports, shell: abortQueriesAfterStop(ports.shell, options.stop, ports.clock) } };
   const localLock = await runtime.ports.store.lock('run');
-  if (localLock === 'busy') return { kind: 'busy', holder: 'another proxroll on this node' };
+  if (localLock === 'busy') return { kind: 'busy', holder: localLockHolder };
   try {
     const startedAtMs = ports.clock.now();
     const outcome = await startOrResumeLocked(runtime, options);
