@@ -229,11 +229,16 @@ function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippe
   return { local: '/var/lib/vz/snippets', ...Object.fromEntries(folders) };
 }
 
-/** iSCSI and ZFS over iSCSI name their server in `portal`, which may include a port. */
+/**
+ * iSCSI and ZFS over iSCSI name their server in `portal`, which may include a port. LVM on an iSCSI LUN names that storage in `base`
+ * (`STORAGE:VOLUME`), and depends on the same server.
+ */
 function findStorageServers(storages: readonly Section[]): ClusterConfig['storageServers'] {
   return Object.fromEntries(
     storages.flatMap((storage) => {
-      const server = getValue(storage, 'server') ?? getValue(storage, 'portal')?.replace(/^\[(.*)\](:\d+)?$|^([^:]+):\d+$/, '$1$3');
+      const baseId = getValue(storage, 'base')?.split(':')[0];
+      const source = storages.find(({ id }) => id === baseId) ?? storage;
+      const server = getValue(source, 'server') ?? getValue(source, 'portal')?.replace(/^\[(.*)\](:\d+)?$|^([^:]+):\d+$/, '$1$3');
       return server === undefined || isSet(storage, 'disable') ? [] : [[storage.id, server] as const];
     }),
   );

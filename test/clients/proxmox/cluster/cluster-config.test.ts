@@ -127,6 +127,18 @@ test('the servers of storages are read, by whatever name their type has for it; 
   assert.deepEqual(storageServers, { nas: '192.0.2.50', vault: 'pbs.home.arpa', san: '192.0.2.60', six: '2001:db8::60' });
 });
 
+test('an LVM storage on an iSCSI LUN has the server of that LUN', () => {
+  const { storageServers } = read({
+    'storage.cfg': [
+      'lvm: vms\n\tvgname vms\n\tbase san:0.0.0.scsi-36001405\n\tshared 1\n\tcontent images',
+      'iscsi: san\n\tportal 192.0.2.60\n\ttarget iqn.2003-01.org\n\tcontent none',
+      'lvm: local-vg\n\tvgname data\n\tcontent images',
+      'lvm: orphan\n\tvgname old\n\tbase gone:0.0.0.scsi-1\n\tcontent images',
+    ].join('\n\n'),
+  });
+  assert.deepEqual(storageServers, { vms: '192.0.2.60', san: '192.0.2.60' });
+});
+
 test('the folder of snippets is read for every storage that keeps files, and for the one that nobody has to name', () => {
   const { snippetFolders } = read({
     'storage.cfg': [
