@@ -8,6 +8,7 @@ import { addFailedMoveAttempt, type FailedGuestOperation } from './mover.ts';
 import { findGuestTemporaryChange, shutdownGracePeriodMs, recordGuestStopped, formatGuestLogHint } from './guest-operation.ts';
 import type { FailedMoveAttempt } from './guest-records.ts';
 import { findOnlineFallbackNode } from './offline-move-phases.ts';
+import { findStorageServerGuest } from './storage-server-shutdown.ts';
 
 export async function handleDrainMoveSuccess(move: GuestMove, node: string, drain: DrainState): Promise<void> {
   const { context } = drain;
@@ -81,7 +82,7 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
   const attempts = record.failedAttempts;
   const isShutdown = move.how === 'shutdown' || move.how === 'halt';
   const isOutOfAttempts =
-    attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (isShutdown && areOtherGuestsDown(move, context));
+    attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (isShutdown && wouldProlongDowntime(move, context));
   if (!isOutOfAttempts || attempts.length === 0) return;
   const advice = isShutdown
     ? formatManualStopAdvice(move, context)
@@ -94,7 +95,7 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
   const { clock } = context.runtime.ports;
   // The wait is capped at the grace period, in case the wall clock was set back.
   const leftMs = Math.min(shutdownGracePeriodMs, shutdownGracePeriodMs - (clock.now() - move.startedAtMs));
-  const mayWaitLonger = pause === undefined && !areOtherGuestsDown(move, context);
+  const mayWaitLonger = pause === undefined && !wouldProlongDowntime(move, context);
   if (!mayWaitLonger || leftMs <= 0 || listMovesOfGuest(context.state(), move.vmid).at(-1)?.mayStop !== true) throw refusalPause;
   record.pendingShutdown = { move, deadlineMs: clock.elapsed() + leftMs, pause: refusalPause };
 }
@@ -118,15 +119,19 @@ export function checkPendingShutdowns(remaining: readonly GuestFacts[], { record
     if (record.pendingShutdown === undefined) continue;
     const { move, deadlineMs, pause } = record.pendingShutdown;
     const isUp = remaining.some((guest) => guest.vmid === record.vmid);
-    if (isUp && context.runtime.ports.clock.elapsed() < deadlineMs && !areOtherGuestsDown(move, context)) continue;
+    if (isUp && context.runtime.ports.clock.elapsed() < deadlineMs && !wouldProlongDowntime(move, context)) continue;
     record.pendingShutdown = undefined;
     if (isUp) throw pause;
     record.failedAttempts = [];
   }
 }
 
-/** A slow guest gets no extra time while other guests are already down, because that would extend their downtime. */
-function areOtherGuestsDown({ vmid, from }: GuestMove, context: RunContext): boolean {
+/**
+ * A slow guest gets no extra time while other guests are already down, because that would extend their downtime. A storage server is an
+ * exception, because its consumers cannot run without it.
+ */
+function wouldProlongDowntime({ vmid, from }: GuestMove, context: RunContext): boolean {
+  if (findStorageServerGuest(vmid, context) !== undefined) return false;
   const { loans } = context.state();
   return loans.some(
     (change) => change.kind === 'guest-stopped' && change.home === from && change.vmid !== vmid && wasShutDown(change.vmid, context),

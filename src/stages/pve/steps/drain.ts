@@ -32,6 +32,7 @@ import {
   type DrainState,
 } from '../migration/drain-dispatch.ts';
 import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure } from '../migration/drain-results.ts';
+import { followStorageServerShutdown } from '../migration/storage-server-shutdown.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest, haMaintenanceOnHandler } from './ha-maintenance.ts';
@@ -252,6 +253,8 @@ async function finishMovesAndPause(
     await warnAboutPendingPause(titles, drain);
     return { done: false, seen: `${why}; waiting for ${titles}` };
   }
+  const server = await followStorageServerShutdown(context);
+  if (server !== undefined) return { done: false, seen: `${why}; waiting for ${server}, which serves storage, to shut down` };
   if (request === 'stop') throw new CancelRequestedError(`asked to stop in ${step.id}`);
   // Guests that were stopped for a move are started first, because a pause may last for days.
   if (context.state().guests.some(causedGuestDowntime)) {
