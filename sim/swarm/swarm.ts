@@ -82,8 +82,10 @@ const faultDraws: Readonly<Record<string, FaultDraw>> = {
     const vmid = pickGuest(context, stream);
     if (vmid === undefined) return [];
     // Deleting either of these would also need a change to the configuration of proxroll or of the storages.
-    const isNamedInConfig = context.world.guest(vmid).disks[0]?.storage === 'local';
-    const servesStorage = context.world.storages.all.some(({ servedBy }) => servedBy === vmid);
+    const storage = context.world.guest(vmid).disks[0]?.storage;
+    const storages = context.world.storages.all;
+    const isNamedInConfig = storage === 'local' || storages.some(({ id, servedBy }) => id === storage && servedBy !== undefined);
+    const servesStorage = storages.some(({ servedBy }) => servedBy === vmid);
     return isNamedInConfig || servesStorage ? [] : immediately(guestFaults.isDeleted(vmid));
   },
   'disk full': (_scene, stream) => temporarily(agentFaults.diskFull(), agentFaults.diskRoomy(), pickDurationMs(stream, 10)),
