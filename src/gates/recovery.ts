@@ -1,6 +1,6 @@
 /** The recovery gate checks that everything that worked before the run disrupted it works again afterwards. */
 import type { PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
-import type { HealthProblem } from '../model/run/health.ts';
+import type { GuestHealthBaseline, HealthProblem } from '../model/run/health.ts';
 import type { TemporaryChange } from '../model/run/temporary-change.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { StorageFacts } from '../model/cluster/cluster-state.ts';
@@ -66,4 +66,17 @@ export function hasRunFailuresOrHealthProblems(run: {
   readonly unhealthy?: readonly HealthProblem[];
 }): boolean {
   return run.nodesDone.some(({ failed }) => failed === true) || (run.unhealthy ?? []).length > 0;
+}
+
+/**
+ * Drops the probes that the final health check already runs for a guest as a patched machine. That baseline is taken later, so it lacks any
+ * check that the node's reboot broke. Such a check stays in this baseline.
+ */
+export function omitCoveredProbes(
+  guest: GuestHealthBaseline,
+  machines: readonly { readonly subject: string; readonly expected: readonly string[] }[],
+): GuestHealthBaseline {
+  const covered = machines.find(({ subject }) => subject === guest.title)?.expected;
+  if (covered === undefined) return guest;
+  return { ...guest, probes: guest.probes.filter((probe) => !covered.includes(probe)) };
 }

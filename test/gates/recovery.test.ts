@@ -5,6 +5,7 @@ import {
   hasRunFailuresOrHealthProblems,
   isUnrelatedStorageOutage,
   listDownNodesAndGuests,
+  omitCoveredProbes,
   type ProbeResult,
 } from '../../src/gates/recovery.ts';
 import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
@@ -87,4 +88,12 @@ test('a run is incomplete if a machine failed or something is unhealthy at its e
   assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}], unhealthy: [] }), false);
   assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}, { failed: true }] }), true);
   assert.equal(hasRunFailuresOrHealthProblems({ nodesDone: [{}], unhealthy: [{ subject: 'pve3', problem: 'it does not answer' }] }), true);
+});
+
+test('keeps a check that passed before the node rebooted but not before the guest was patched', () => {
+  const web = { vmid: 120, kind: 'lxc', title: 'ct 120 (web)', probes: ['tcp://:22', 'tcp://:80'] } as const;
+  const other = { subject: 'nas', expected: ['tcp://:80'] };
+  const patched = { subject: 'ct 120 (web)', expected: ['its shell', 'tcp://:22'] };
+  assert.deepEqual(omitCoveredProbes(web, [other, patched]), { vmid: 120, kind: 'lxc', title: 'ct 120 (web)', probes: ['tcp://:80'] });
+  assert.deepEqual(omitCoveredProbes(web, [other]).probes, ['tcp://:22', 'tcp://:80']);
 });

@@ -1,5 +1,5 @@
 /** Runs a final health check on everything that the run has touched. */
-import { listDownNodesAndGuests } from '../../gates/recovery.ts';
+import { listDownNodesAndGuests, omitCoveredProbes } from '../../gates/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { GuestHealthBaseline, HealthProblem } from '../../model/run/health.ts';
 import type { RunContext } from '../run-context.ts';
@@ -42,6 +42,6 @@ function listTargets(context: RunContext): readonly RecoveryProbeTarget[] {
   // A guest may have been probed several times. The first result is used, because it shows the guest before the run changed anything.
   const first = new Map<number, GuestHealthBaseline>();
   for (const guest of baselines.flatMap(({ guests }) => guests)) if (!first.has(guest.vmid)) first.set(guest.vmid, guest);
-  const guests = toGuestRecoveryTargets([...first.values()], context);
-  return [...machines, ...guests.filter((guest) => !machines.some(({ subject }) => subject === guest.subject))];
+  const guests = [...first.values()].map((guest) => omitCoveredProbes(guest, machines));
+  return [...machines, ...toGuestRecoveryTargets(guests, context)];
 }
