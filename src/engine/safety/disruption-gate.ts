@@ -11,7 +11,7 @@ import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { queryOrThrowStepNotStarted } from '../steps/transient-errors.ts';
 import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 
-const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'roll-back']);
+const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'shut-guests', 'roll-back']);
 
 /** How long to wait for dependencies to clear. It is enough for another node to reboot or for a name server to restart. */
 const timeoutMs = 10 * 60_000;

@@ -72,7 +72,7 @@ function planServerSteps(
 ): ExtraMachineSteps {
   const dependants = guestsWithDisks.map((guest) => ({ kind: guest.kind, vmid: guest.vmid, title: formatGuestTitle(guest) }));
   const forGuests = dependants.length === 0 ? {} : { dependants };
-  const hasClients = kind !== 'linux' || ports.some((socket) => fileServerPortPattern.test(socket));
+  const hasClients = kind !== 'linux' || dependants.length > 0 || ports.some((socket) => fileServerPortPattern.test(socket));
   if (!hasClients) return {};
   return {
     before: [

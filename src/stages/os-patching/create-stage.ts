@@ -4,7 +4,7 @@ import { getGuestCleanUpMode, getMaxBackupAgeMs } from '../../config/machine-set
 import type { Config } from '../../config/schema.ts';
 import { createBackupChecker } from '../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
-import { providesQuorumVote } from '../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStorageConsumers, providesQuorumVote } from '../../gates/dependencies.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
@@ -141,7 +141,7 @@ function skipGuestsWithoutBackup({ machines, left }: MachinePatchSelection, conf
 interface StageSpecifics {
   readonly wave: number | undefined;
   readonly steps?: ExtraMachineSteps;
-  /** Whether guests that have disks on this machine may be shut down while it is patched. */
+  /** Whether guests that have disks on this machine may be shut down while it is patched. It is missing if the stage never does that. */
   readonly stopsGuests?: boolean;
 }
 
@@ -208,7 +208,7 @@ async function planStage(
       );
       if (there.length > 0) return explainDisputedAddress(address, by, there.map(formatGuestTitle));
     }
-    return guestsWithDisks.length > 0 && specifics.stopsGuests !== true ? explainHostedDisks(guestsWithDisks.map(formatGuestTitle)) : plan;
+    return findHostedDisksObstacle(guestsWithDisks, specifics, cluster) ?? plan;
   };
   const machines: PlannedMachine[] = [];
   const skipped: SkippedMachine[] = [];
@@ -233,11 +233,26 @@ function explainDisputedAddress(address: string, by: string, guests: readonly st
   };
 }
 
-function explainHostedDisks(guests: readonly string[]): SkipReason {
-  return {
-    why: `it stores the disks of ${formatGuestList(guests)}, which must keep running`,
-    lift: 'allow those guests to be shut down with guests.by_vmid: { VMID: shutdown }, or patch the machine by hand',
-  };
+/** Returns why a machine cannot be patched while these guests have their disks on it, or `undefined` if they can be shut down for it. */
+function findHostedDisksObstacle(
+  guests: readonly GuestFacts[],
+  { stopsGuests }: StageSpecifics,
+  cluster: ClusterState,
+): SkipReason | undefined {
+  if (guests.length === 0) return undefined;
+  const why = `it stores the disks of ${formatGuestList(guests.map(formatGuestTitle))}, which must keep running`;
+  const allow = 'allow those guests to be shut down with guests.by_vmid: { VMID: shutdown }';
+  if (stopsGuests === undefined) return { why, lift: `list it under machines instead of guests.patch, and ${allow}` };
+  if (!stopsGuests) return { why, lift: `${allow}, or patch the machine by hand` };
+  for (const guest of guests) {
+    const consumers = listStorageConsumers(guestToMachineIdentity(guest), cluster).map(formatGuestTitle);
+    if (consumers.length > 0)
+      return {
+        why: `it stores the disks of ${formatGuestTitle(guest)}, which serves the disks of ${formatGuestList(consumers)}`,
+        lift: `shut down ${formatGuestList(consumers)} before the run, or patch the machine by hand`,
+      };
+  }
+  return undefined;
 }
 
 function formatGuestList(guests: readonly string[]): string {

@@ -6,6 +6,8 @@ import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/gues
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestToMachineIdentity } from '../../../gates/dependencies.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -14,6 +16,7 @@ import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '
 import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { readStorageDependencies } from '../../pve/discovery/dependencies.ts';
 import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
@@ -32,6 +35,10 @@ async function locateDependants({ dependants = [] }: MachineStep, context: RunCo
   return (await Promise.all(located)).flat();
 }
 
+function listDependantFacts({ dependants = [] }: MachineStep, context: RunContext): readonly GuestFacts[] {
+  return valueOrDefault(context.getClusterState().guests, []).filter((guest) => dependants.some(({ vmid }) => vmid === guest.vmid));
+}
+
 function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly Extract<TemporaryChange, { kind: 'guest-stopped' }>[] {
   return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
 }
@@ -48,14 +55,10 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     work: 'moving guests away',
   },
   {
+    dependencies: (step, _memo, context) => readStorageDependencies(listDependantFacts(step, context).map(guestToMachineIdentity), context),
     run: async (step, _memo, context) => {
       const { run } = context.state();
-      const vmids = new Set(step.dependants?.map(({ vmid }) => vmid));
-      await recordGuestBaselines(
-        step.node,
-        valueOrDefault(context.getClusterState().guests, []).filter(({ vmid }) => vmids.has(vmid)),
-        context,
-      );
+      await recordGuestBaselines(step.node, listDependantFacts(step, context), context);
       for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
         if (isDown) continue;
         const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
