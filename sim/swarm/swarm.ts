@@ -69,7 +69,10 @@ const faultDraws: Readonly<Record<string, FaultDraw>> = {
   },
   'guest moved': (context, stream) => {
     const vmid = pickGuest(context, stream);
-    return vmid === undefined ? [] : immediately(guestFaults.isMoved(vmid, pickNode(context, stream)));
+    if (vmid === undefined) return [];
+    // A container restarts when it is moved, so moving a file server by hand would cut off its consumers whatever the run does.
+    const isFileServer = context.world.guest(vmid).kind === 'lxc' && context.world.storages.all.some(({ servedBy }) => servedBy === vmid);
+    return isFileServer ? [] : immediately(guestFaults.isMoved(vmid, pickNode(context, stream)));
   },
   'guest appears': (context, stream) => {
     const on = pickNode(context, stream);
