@@ -134,9 +134,9 @@ test('needrestart is told to leave every unit of ours alone', () => {
 
 test('the manual page names every command', () => {
   const page = text('debian/proxroll.8');
-  const commands = names('src/cli')
+  const commands = names('src/cli/commands')
     .map((file) => basename(file, '.ts'))
-    .filter((name) => text(`src/cli/${name}.ts`).includes(`.command('${name}')`));
+    .filter((name) => text(`src/cli/commands/${name}.ts`).includes(`.command('${name}')`));
   assert.ok(commands.includes('run'));
   for (const command of commands) assert.match(page, new RegExp(`^\\.B ${command.replaceAll('-', '\\\\-')}$`, 'm'));
 });
@@ -208,8 +208,6 @@ test('every link in the installed documents must lead to a file that is installe
       execFileSync('bash', ['-c', `mkdir -p "$2" && cp ${source}/${files} "$2"`, 'bash', '', join(root, 'debian/proxroll', folder)]);
     mkdirSync(join(doc, 'examples'));
     for (const line of text('debian/proxroll.examples').trim().split('\n')) execFileSync('cp', [join(source, line), join(doc, 'examples')]);
-    const [, left = ''] = /^\tdh_install -X(\S+)$/m.exec(text('debian/rules')) ?? [];
-    rmSync(join(doc, 'docs', left));
     writeFileSync(join(doc, 'copyright'), '');
     const [mend] = /^\tsed -i .*$/m.exec(text('debian/rules')) ?? [''];
     execFileSync('bash', ['-c', mend.trim()], { cwd: root });

@@ -101,7 +101,7 @@ test('a single node whose guests must stay up must be patched without its reboot
 test('on two nodes check must give one reason, with a line that lets a run start', async () => {
   const check = async (config: string) =>
     (await (await SimulatedProgram.make({ world: twoNodeWorld, ownNode: 'pve1', config })).calls(['check'])).out;
-  assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n {21}accept_quorum_loss: true\n {11}same: pve2\n/);
+  assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n {21}accept_quorum_loss: true\n {11}also: pve2\n/);
   assert.match(await check(`${config}\naccept_quorum_loss: true`), /^Ready: 2 nodes, /);
 });
 

@@ -7,12 +7,14 @@ test('every word of the log that the docs explain must be one that runs say', ()
   const said = readdirSync(scenarios)
     .map((name) => readFileSync(new URL(`${name}/expected.log`, scenarios), 'utf8'))
     .join('');
+  // Golden logs show step ids. The wording that the service logs for steps is pinned by that test.
+  const stepLines = readFileSync(new URL('../logging/step-lines.test.ts', import.meta.url), 'utf8');
   const page = readFileSync(new URL('../../docs/running.md', import.meta.url), 'utf8');
   const [, words = ''] = /^### The log\n([^]*?)^## /m.exec(page) ?? [];
   const explained = [...words.matchAll(/\*([^*]+)\*/g)].map(([, word = '']) => word.replace(/ \.\.\..*$/, ''));
   assert.ok(explained.length >= 6, words);
   assert.deepEqual(
-    explained.filter((word) => !said.includes(word)),
+    explained.filter((word) => !said.includes(word) && !stepLines.includes(word)),
     [],
   );
 });

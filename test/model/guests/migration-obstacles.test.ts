@@ -106,7 +106,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'a node of which it is unknown whether it is on hold takes nobody',
       guest(101),
       withNode('pve2', { facts: { hold: unknownValue('unreadable') } }),
-      /unknown whether/,
+      /cannot check whether it is on hold/,
     ],
     [
       'a node in HA maintenance takes nobody',

@@ -57,7 +57,7 @@ test('ignores a backup that is dated in the future', async () => {
 });
 
 test('reports a storage that fails as unknown', async () => {
-  assert.match(String((await list('2d', { local: [] })).found?.[1]), /^storage pbs cannot be read: .*timeout$/);
+  assert.match(String((await list('2d', { local: [] })).found?.[1]), /^storage pbs cannot be read: pve1: timeout \(/);
   assert.deepEqual((await list('2d', {}, { ...state, storages: unknownValue('no metrics') })).found, ['no metrics']);
 });
 
