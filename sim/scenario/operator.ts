@@ -17,10 +17,20 @@ type RawConfig = Readonly<Record<string, unknown>>;
 export function createSimOperator(config: RawConfig): (context: FaultContext, ending: ScenarioEnding) => void {
   let written = config;
   return (context, ending) => {
-    const edit = 'code' in ending && ending.code !== undefined ? configEditsByPauseCode[ending.code] : undefined;
+    const code = 'code' in ending ? ending.code : undefined;
+    const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
+    const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? ''];
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
   };
+}
+
+/** Removes the policies of guests that no longer exist, or returns `undefined` if there are none. */
+function dropDeletedGuests(config: RawConfig, world: World): RawConfig | undefined {
+  const guests = (config['guests'] ?? {}) as { readonly by_vmid?: RawConfig };
+  const policies = Object.entries(guests.by_vmid ?? {});
+  const kept = policies.filter(([vmid]) => world.guests.find(Number(vmid)) !== undefined);
+  return kept.length === policies.length ? undefined : { guests: { ...guests, by_vmid: Object.fromEntries(kept) } };
 }
 
 /** The configuration changes that some pauses recommend. */
