@@ -23,10 +23,11 @@ const maxAgeMs = 15_000;
  * Checks where the guests are and whether they run. Failed queries are retried briefly and then reported, without failing the run. If a
  * node is still starting guests of this run, the check waits for it.
  *
- * @returns `undefined` if the plan had no nodes to patch.
+ * @returns `undefined` if the run has neither patched a node nor moved or started a guest.
  */
 export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRunGuestCheck | undefined> {
-  if ((context.state().plan?.tracks.length ?? 0) === 0) return undefined;
+  const { plan, guests: moves } = context.state();
+  if ((plan?.tracks.length ?? 0) === 0 && moves.length === 0) return undefined;
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
   for (;;) {
