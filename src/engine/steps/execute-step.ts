@@ -147,7 +147,7 @@ async function pollUntilSettled(
       warning = await withdrawWarning(warning, hostReachableAgainMessage, context);
       lastResponseMs = answeredMs = clock.elapsed();
       if (answer.yes) return answer;
-      if (failure !== undefined) return { yes: false, seen: failure };
+      if (failure !== undefined) return { yes: false, seen: failure, ...omitUndefined({ timeoutCode: answer.timeoutCode }) };
       if ('again' in answer) return answer;
       end = Math.max(end, Math.min(untilMs + (answer.alsoMs ?? 0), lastResponseMs + limits.deadlineMs));
       last = answer;
