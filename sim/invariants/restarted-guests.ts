@@ -1,4 +1,5 @@
 /** Checks that everything a successful run restarted is responding again. */
+import { getFaultEffect } from '../world/events.ts';
 import type { RunHistory } from './history.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
@@ -13,6 +14,14 @@ function wasBootingWhenProbed(vmid: number, bootMs: number, { facts, journal }: 
     .some(({ event, atMs }) => event.type === 'guest.runs' && event.vmid === vmid && probed.atMs - atMs < bootMs + detectionDelayMs);
 }
 
+/** A container that only the operator moved was not restarted by the run. */
+function wasOnlyMovedByHand(vmid: number, { facts, journal }: Pick<RunHistory, 'facts' | 'journal'>): boolean {
+  return (
+    facts.some(({ event }) => getFaultEffect(event, 'moves-guest')?.vmid === vmid) &&
+    !journal.some(({ event }) => event.type === 'loan.taken' && 'vmid' in event.loan && event.loan.vmid === vmid)
+  );
+}
+
 export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
   const end = journal.find(({ event }) => event.type === 'run.finished');
   const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
@@ -25,7 +34,12 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
     if (event.type === 'node.asked-to-reboot') restarted.add(event.node);
     if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
     if (event.type === 'node.up') downSinceMs.delete(event.node);
-    if (event.type === 'guest.stopped' && /asked to|restart migration/.test(event.why)) restarted.add(event.title);
+    if (
+      event.type === 'guest.stopped' &&
+      /asked to|restart migration/.test(event.why) &&
+      !wasOnlyMovedByHand(event.vmid, { facts, journal })
+    )
+      restarted.add(event.title);
     if (event.type === 'guest.stopped' && world.guests.find(event.vmid) !== undefined) downSinceMs.set(event.title, atMs);
     if (event.type === 'guest.runs') downSinceMs.delete(event.title);
     if (event.type === 'guest.runs' && event.how === 'started') startedAtMs.set(event.vmid, atMs);

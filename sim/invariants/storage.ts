@@ -5,7 +5,7 @@ import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './histo
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
 
-export function checkStorageStaysAvailable({ facts, world, config }: RunHistory): string | undefined {
+export function checkStorageStaysAvailable({ facts, journal, world, config }: RunHistory): string | undefined {
   const runningSinceMs = new Map(
     world.guests.all.flatMap(({ vmid, spec, template }) => (template || spec.status === 'stopped' ? [] : [[vmid, -Infinity] as const])),
   );
@@ -16,7 +16,18 @@ export function checkStorageStaysAvailable({ facts, world, config }: RunHistory)
         disks.some(({ storage }) => storages.includes(storage)) &&
         getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave',
     );
+  // A node that boots while the server is already shutting down starts its guests by itself.
+  const bootedAtMs = new Map<string, number>();
+  const hasBootedSinceShutdownRequest = (node: string, server: number, atMs: number) => {
+    const request = journal
+      .filter((entry) => entry.atMs <= atMs && entry.event.type === 'guest.leaving' && entry.event.vmid === server)
+      .at(-1);
+    return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;
+  };
+  const runningOn = new Map<number, string>();
   for (const { event, atMs } of facts) {
+    if (event.type === 'node.up') bootedAtMs.set(event.node, atMs);
+    if (event.type === 'guest.runs') runningOn.set(event.vmid, event.node);
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
     const isStoppedByRun = event.type === 'guest.stopped' && /asked to|restart migration|rebooted|went back/.test(event.why);
@@ -27,7 +38,7 @@ export function checkStorageStaysAvailable({ facts, world, config }: RunHistory)
     const stalled = findStalled(
       served.map(({ id }) => id),
       atMs,
-    );
+    ).filter(({ vmid }) => event.type !== 'guest.stopped' || !hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs));
     if (stalled.length > 0)
       return `${stalled.map(({ title }) => title).join(', ')} lost access to storage when ${event.type === 'guest.stopped' ? event.title : event.node} went down`;
   }
