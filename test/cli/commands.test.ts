@@ -198,15 +198,17 @@ test('plan diff must refuse what is no plan', async () => {
   assert.match(err, /a\.json does not contain a plan/);
 });
 
+const noSavedPlan = { readSavedPlan: () => Promise.resolve(undefined) };
+
 test('run --plan must start without asking when the plan is still that one', async () => {
-  const { exit, asked } = await runFakeCli(['run', '--plan', digest], { actions: { ...planning(), ...started } });
+  const { exit, asked } = await runFakeCli(['run', '--plan', digest], { actions: { ...planning(), ...started, ...noSavedPlan } });
   assert.equal(exit, 0);
-  assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', `startService {"nodes":[],"plan":"${digest}"}`, 'followRun']);
+  assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'readSavedPlan', `startService {"nodes":[],"plan":"${digest}"}`, 'followRun']);
 });
 
 test('run --plan must refuse when the cluster has changed, say how, and start nothing', async () => {
   const { exit, err, asked } = await runFakeCli(['run', '--plan', '0123456789ab'], {
-    actions: { ...planning(), describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration') },
+    actions: { ...planning(), ...noSavedPlan, describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration') },
   });
   assert.equal(exit, 3);
   assert.match(err, /plan 0123456789ab is out of date/);
@@ -216,6 +218,7 @@ test('run --plan must refuse when the cluster has changed, say how, and start no
 
 test('run --dry-run --plan must refuse a plan that is no longer what would be done', async () => {
   const actions: Partial<CliActions> = {
+    ...noSavedPlan,
     startOrResume: () => Promise.resolve({ kind: 'dry-run', findings: [], plan, refused: 'pve2: apt-get update' }),
     describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration'),
   };
