@@ -140,7 +140,7 @@ machines:
   const verdicts = [
     createVerdict(
       'a host whose key nobody has accepted is refused, with the command that accepts it',
-      findMissingText(untrustedPlan.stdout, /proxroll trust/),
+      findMissingText(untrustedPlan.stdout, /proxroll\s+trust/),
     ),
     // With a single node, the configuration allows guests to be shut down.
     isSingleNode
