@@ -18,7 +18,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { getActiveDurationMs } from '../../../model/time/active-duration.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import type { GuestMove } from '../../../engine/journal/run-state.ts';
+import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { removeSystemdJob, pollSystemdJob, hasSystemdJobJustEnded, startSystemdJob, maxJobLogLines } from '../../debian/systemd-job.ts';
 import { hasBootedSince, readGuestState, readNodeBootState } from '../discovery/live-guests.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
@@ -28,6 +28,7 @@ import {
   saveGuestOperationLog,
   getGuestOperationUnit,
   checkWhetherToCancelMove,
+  shutdownGracePeriodMs,
 } from './guest-operation.ts';
 
 export type GuestOperationResult =
@@ -89,8 +90,8 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   else {
     const begun = state.kind === 'absent' ? { begun: false as const } : {};
     const down = location.stoppedOn === undefined ? {} : { down: true as const };
-    const pendingStop =
-      location.stoppedOn === undefined && log !== undefined && mayStopLater(move, refusal, log) ? { mayStop: true as const } : {};
+    const mayStop = (log !== undefined && mayStopLater(move, refusal, log)) || repeatsPendingShutdown(move, context);
+    const pendingStop = location.stoppedOn === undefined && mayStop ? { mayStop: true as const } : {};
     await context.record({
       type: 'guest.stays',
       vmid,
@@ -103,6 +104,14 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
     });
   }
   return location.kind === 'stayed' ? { ...location, refusal, begun: state.kind !== 'absent' } : location;
+}
+
+/** A retry that never reached the guest does not take back the shutdown request before it. */
+function repeatsPendingShutdown({ vmid, how, from, startedAtMs }: GuestMove, context: RunContext): boolean {
+  const previous = listMovesOfGuest(context.state(), vmid).at(-2);
+  return (
+    how === 'shutdown' && previous?.mayStop === true && previous.from === from && startedAtMs - previous.startedAtMs < shutdownGracePeriodMs
+  );
 }
 
 /** `qm` and `pct` stop waiting at their timeout, but the guest continues to shut down. */
