@@ -9,7 +9,7 @@ import { getSimGuestTags, type RunHistory } from './history.ts';
 /** These stops are caused by a fault or are an unavoidable part of a restart migration. */
 const excusedReasons = /lost power|restart migration|was stopped/;
 
-export function checkGuestsKeptRunning({ facts, world, config }: RunHistory): string | undefined {
+export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHistory): string | undefined {
   const isAllowedBy = (vmid: number, ...policies: readonly GuestPolicy[]): boolean =>
     policies.includes(getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config));
   const isNamed = (vmid: number): boolean => {
@@ -38,7 +38,8 @@ export function checkGuestsKeptRunning({ facts, world, config }: RunHistory): st
       if (isAllowedBy(vmid, 'leave') && /rebooted/.test(why)) return undefined;
       if (isNamed(vmid) && /asked to (restart|shut down)/.test(why)) return undefined;
       const wentBack = isNamed(vmid) && /went back to a snapshot/.test(why);
-      if (wentBack && (ignoresShutdown(world.guest(vmid)) || startedWithNode(vmid, node, facts.slice(0, index)))) return undefined;
+      if (wentBack && (ignoresShutdown(world.guest(vmid)) || wasRestartedBeforeRollback(vmid, node, facts.slice(0, index), journal)))
+        return undefined;
       if (lateArrivals.has(vmid) && /rebooted/.test(why)) return undefined;
       // The guest arrived while the node was already shutting down.
       if (/went down|rebooted/.test(why) && happenedJustBefore(facts, index, shutdownMs, (event) => isGuestArrival(event, vmid, node)))
@@ -53,12 +54,19 @@ function ignoresShutdown({ hangsOnceUpgraded, shutdownMs }: SimGuest): boolean {
   return hangsOnceUpgraded || shutdownMs === 'never' || (shutdownMs ?? 0) > 180_000;
 }
 
-/** Returns whether the guest was shut down cleanly and then started by its node's boot. The rollback discards its later writes anyway. */
-function startedWithNode(vmid: number, node: string, facts: RunHistory['facts']): boolean {
+/**
+ * Returns whether the guest was shut down cleanly, and then started by its node's boot or for a pause. The rollback discards its later
+ * writes anyway.
+ */
+function wasRestartedBeforeRollback(vmid: number, node: string, facts: RunHistory['facts'], journal: RunHistory['journal']): boolean {
   const down = facts
     .filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid && /asked to shut down/.test(event.why))
     .at(-1);
-  return down !== undefined && facts.some(({ event, index }) => index > down.index && event.type === 'node.up' && event.node === node);
+  if (down === undefined) return false;
+  return (
+    facts.some(({ event, index }) => index > down.index && event.type === 'node.up' && event.node === node) ||
+    journal.some(({ event, at }) => event.type === 'run.paused' && at > down.index && at <= facts.length)
+  );
 }
 
 /** The run queries the node just before the reboot command, so it can only miss a guest that arrives within this time. */
