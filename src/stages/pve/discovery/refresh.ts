@@ -7,7 +7,7 @@ import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { observeGuests, getClusterSettings } from './discover.ts';
+import { observeGuests, getClusterSettings } from './observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';

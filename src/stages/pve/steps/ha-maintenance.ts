@@ -10,7 +10,7 @@ import { type MaintenanceOffStep, type MaintenanceOnStep } from '../../../model/
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
-import { observeHa } from '../discovery/discover.ts';
+import { observeHa } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';

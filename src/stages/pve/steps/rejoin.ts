@@ -20,7 +20,7 @@ import type { RejoinStep, StepId } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
-import { observeHa } from '../discovery/discover.ts';
+import { observeHa } from '../discovery/observe-guests.ts';
 import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
 import { updateQuickBootEligibility, findQuickBootRecoveryAdvice } from './quick-boot.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';

@@ -1,0 +1,99 @@
+/** Reads the quorum, and builds the list of cluster members with their votes. */
+import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
+import { corosyncConfiguredVotesQuery, type CorosyncConfiguredVotes } from '../../../clients/proxmox/cluster/corosync-config.ts';
+import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
+import { arpTableQuery } from '../clients/neighbours.ts';
+import { qdeviceQuery } from '../../../clients/proxmox/pvesh.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import { buildQuorumFacts, quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
+import type { NodeFacts } from '../../../model/cluster/node.ts';
+import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { ClusterMembership, QuorumFacts } from '../../../model/cluster/cluster-state.ts';
+import type { Host } from '../../../ports/shell.ts';
+import type { GuestAndHaState } from './observe-guests.ts';
+import { tryQueries } from './try-read.ts';
+
+export const noVotes: CorosyncConfiguredVotes = { nodes: [], device: false };
+
+interface QuorumObservation {
+  readonly quorum: QueryResult<QuorumFacts>;
+  readonly configured: QueryResult<CorosyncConfiguredVotes>;
+}
+
+/** The quorum device is queried only if the configuration or corosync's vote count shows that there is one. */
+export async function observeQuorum(local: HostShell): Promise<QuorumObservation> {
+  const { quorum, configured } = await tryQueries(local, { quorum: quorumQuery, configured: corosyncConfiguredVotesQuery });
+  if (!quorum.known) return { quorum, configured };
+  const hasQdeviceVotes = quorum.value.qdeviceVotes !== undefined || quorum.value.flags.includes('Qdevice');
+  const device =
+    hasQdeviceVotes || !configured.known || configured.value.device
+      ? await tryQuery(local, qdeviceQuery)
+      : knownValue({ kind: 'none' } as const);
+  return { quorum: mapQueryResult(device, (state) => buildQuorumFacts(quorum.value, state)), configured };
+}
+
+/** The quorum device may run in a guest of this cluster. That guest is identified by its MAC address. */
+export async function addQdeviceGuest(
+  quorum: QueryResult<QuorumFacts>,
+  macs: ReadonlyMap<string, number>,
+  local: HostShell,
+): Promise<QueryResult<QuorumFacts>> {
+  if (!quorum.known || quorum.value.qdevice.kind === 'none' || quorum.value.qdevice.host === undefined) return quorum;
+  const { qdevice } = quorum.value;
+  const neighbours = await tryQuery(local, arpTableQuery);
+  const guest = neighbours.known ? macs.get(neighbours.value.get(quorum.value.qdevice.host) ?? '') : undefined;
+  return guest === undefined ? quorum : knownValue({ ...quorum.value, qdevice: { ...qdevice, guest } });
+}
+
+/** If the votes of any node are unknown, the quorum is unknown too. */
+export function buildMembership(
+  members: ClusterMemberList,
+  quorum: QueryResult<QuorumFacts>,
+  configured: QueryResult<CorosyncConfiguredVotes>,
+): ClusterMembership {
+  if (members.kind === 'lone') return { kind: 'lone' };
+  const { name, unheard } = members;
+  if (unheard !== undefined) return { kind: 'cluster', name, quorum: unknownValue(unheard), unheard };
+  const uncounted = configured.known ? members.nodes.filter(({ name }) => !configured.value.nodes.some((node) => node.name === name)) : [];
+  if (!configured.known) return { kind: 'cluster', name: members.name, quorum: configured };
+  if (uncounted.length > 0)
+    return {
+      kind: 'cluster',
+      name: members.name,
+      quorum: unknownValue(`corosync's node list lacks ${uncounted.map((node) => node.name).join(', ')}`),
+    };
+  return { kind: 'cluster', name: members.name, quorum };
+}
+
+export function listMemberHosts(members: ClusterMemberList): readonly Host[] {
+  if (members.kind === 'lone') return [{ name: members.ownNode, own: true }];
+  return members.nodes.map((node) => buildNodeHost(node, members.ownNode));
+}
+
+export function buildNodeFacts(
+  members: ClusterMemberList,
+  configured: QueryResult<CorosyncConfiguredVotes>,
+  hosts: readonly NodeFacts['host'][],
+  rows: GuestAndHaState['nodes'],
+): readonly NodeFacts[] {
+  if (members.kind === 'lone')
+    return [{ name: members.ownNode, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(members.ownNode) }];
+  return members.nodes.map(({ name, nodeId, online, address }, index) => {
+    // If the votes are unknown, `buildMembership` reports the quorum as unknown, so no node is rebooted.
+    const votes = configured.known ? (configured.value.nodes.find((node) => node.name === name)?.votes ?? 0) : 0;
+    const processors = rows.known ? rows.value.find((row) => row.name === name)?.processors : undefined;
+    return {
+      name,
+      nodeId,
+      votes,
+      online,
+      host: hosts[index] ?? notQueriedHost(name),
+      ...(address === undefined ? {} : { address }),
+      ...(processors === undefined ? {} : { processors }),
+    };
+  });
+}
+
+function notQueriedHost(name: string): NodeFacts['host'] {
+  return { answered: false, code: 'no-answer', why: `${name} was not queried` };
+}

@@ -1,0 +1,173 @@
+/** Reads the guests, storages and HA state from the cluster file system. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import type { ClusterConfig, ReplicationJob } from '../../../clients/proxmox/cluster/cluster-config.ts';
+import { parseGuestStatus, type ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
+import type { GuestConfigFile } from '../../../clients/proxmox/guests/guest-config.ts';
+import {
+  readHaState,
+  readHaStateFromApi,
+  haFilesQuery,
+  buildHaFacts,
+  type HaStatusAndResources,
+} from '../../../clients/proxmox/ha-manager.ts';
+import type { GuestLocation } from '../../../clients/proxmox/cluster/pmxcfs.ts';
+import { replicationStateQuery, type ReplicationState } from '../clients/replication.ts';
+import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
+import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { HaFacts, ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { Host, Shell } from '../../../ports/shell.ts';
+import { tryQueries, tryRead } from './try-read.ts';
+
+/** Holds the part of the cluster state that changes while guests move. */
+export interface GuestAndHaState {
+  readonly guests: QueryResult<readonly GuestFacts[]>;
+  readonly storages: ClusterState['storages'];
+  readonly ha: QueryResult<HaFacts>;
+  readonly nodes: QueryResult<ClusterResources['nodes']>;
+  readonly cluster: QueryResult<ClusterConfig>;
+  /** Maps the MAC address of each guest's network interfaces to its VMID. */
+  readonly macs: ReadonlyMap<string, number>;
+}
+
+/**
+ * Reads all cluster files in one call, regardless of the number of guests.
+ *
+ * @param nowMs The current time, used to compute the age of the HA manager's status.
+ */
+export async function observeGuests(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
+  const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
+  const { placements, configs, cluster: clusterConfig } = files;
+  const needsApi = written.known && written.value === undefined;
+  const [resources, haData] = await Promise.all([
+    getClusterResourcesWithApiFallback(local, files),
+    needsApi ? tryRead(() => readHaStateFromApi(local)) : (written as QueryResult<HaStatusAndResources>),
+  ]);
+  const ha = mapQueryResult(haData, ({ status, resources: managed }) =>
+    addHaRules(buildHaFacts(status, managed, nowMs / 1000), clusterConfig),
+  );
+  return {
+    cluster: clusterConfig,
+    guests: buildGuestFacts(placements, configs, resources, ha, clusterConfig),
+    storages: resources.known ? knownValue(resources.value.storages) : resources,
+    ha,
+    nodes: resources.known ? knownValue(resources.value.nodes) : resources,
+    macs: new Map(configs.known ? [...configs.value].flatMap(([vmid, { macs }]) => macs.map((mac) => [mac, vmid] as const)) : []),
+  };
+}
+
+function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaFacts {
+  if (ha.kind === 'unused') return ha;
+  const { withoutFailback, haRules } = clusterConfig.known ? clusterConfig.value : { withoutFailback: [], haRules: [] };
+  // The HA manager never fails back services with positive affinity, because they pin each other to their current node (see
+  // select_service_node in PVE::HA::Manager).
+  const together = haRules.filter((rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive');
+  const staying = new Set([...withoutFailback, ...together.flatMap(({ services }) => services)]);
+  const services = ha.services.map((service) => (staying.has(service.sid) ? { ...service, failback: false as const } : service));
+  return { ...ha, services, rules: mapQueryResult(clusterConfig, ({ haRules }) => haRules) };
+}
+
+/** Extracts the settings from the cluster's configuration files that are part of the cluster state. */
+export function getClusterSettings(
+  clusterConfig: QueryResult<ClusterConfig>,
+): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
+  return {
+    mappings: mapQueryResult(clusterConfig, ({ mappings }) => mappings),
+    ...(clusterConfig.known ? { networkNodes: clusterConfig.value.networkNodes, storageServers: clusterConfig.value.storageServers } : {}),
+    ...(clusterConfig.known && clusterConfig.value.crs !== undefined ? { crs: clusterConfig.value.crs } : {}),
+    ...(clusterConfig.known && clusterConfig.value.migrationNetwork !== undefined
+      ? { migrationNetwork: clusterConfig.value.migrationNetwork }
+      : {}),
+    ...(clusterConfig.known && clusterConfig.value.maxWorkers !== undefined ? { maxWorkers: clusterConfig.value.maxWorkers } : {}),
+  };
+}
+
+/** Only a guest's own node knows when its replicas were last synchronised. */
+export async function addReplicas(view: GuestAndHaState, shell: Shell, hosts: readonly Host[]): Promise<GuestAndHaState> {
+  if (!view.guests.known || !view.cluster.known || view.cluster.value.replication.length === 0) return view;
+  const replicated = view.guests.value.filter((guest) => guest.replicas !== undefined);
+  const sourceHosts = hosts.filter((host) => replicated.some((guest) => guest.node === host.name));
+  const states = new Map(
+    await Promise.all(sourceHosts.map(async (host) => [host.name, await tryQuery({ shell, host }, replicationStateQuery)] as const)),
+  );
+  const jobs = view.cluster.value.replication;
+  const guests = view.guests.value.map((guest) => {
+    if (guest.replicas === undefined) return guest;
+    return {
+      ...guest,
+      replicas: buildReplicaFacts(guest.vmid, jobs, states.get(guest.node) ?? unknownValue(`${guest.node} was not queried`)),
+    };
+  });
+  return { ...view, guests: knownValue(guests) };
+}
+
+function buildReplicaFacts(
+  vmid: number,
+  jobs: readonly ReplicationJob[],
+  states: QueryResult<readonly ReplicationState[]>,
+): QueryResult<readonly ReplicaFacts[]> {
+  const guestJobs = jobs.filter((job) => job.vmid === vmid);
+  if (!states.known) return states;
+  return knownValue(
+    guestJobs.map(({ id, target, enabled }): ReplicaFacts => {
+      const state = states.value.find(({ job }) => job === id);
+      return {
+        target,
+        lastSyncS: state === undefined ? unknownValue(`pvesr does not list job ${id}`) : knownValue(state.lastSyncS),
+        ...(enabled ? {} : { switchedOff: true }),
+      };
+    }),
+  );
+}
+
+/** @throws CommandFailedError, UnparsableOutputError, ShellError */
+export async function observeHa(local: HostShell, nowMs: number): Promise<HaFacts> {
+  const { status, resources } = await readHaState(local);
+  return buildHaFacts(status, resources, nowMs / 1000);
+}
+
+function buildGuestFacts(
+  placements: QueryResult<readonly GuestLocation[]>,
+  configs: QueryResult<ReadonlyMap<number, GuestConfigFile>>,
+  resources: QueryResult<ClusterResources>,
+  ha: QueryResult<HaFacts>,
+  clusterConfig: QueryResult<ClusterConfig>,
+): QueryResult<readonly GuestFacts[]> {
+  if (!placements.known) return placements;
+  if (!resources.known) return resources;
+  const rows = new Map(resources.value.guests.map((row) => [row.vmid, row]));
+  const services = new Map(ha.known && ha.value.kind === 'used' ? ha.value.services.map((service) => [service.sid, service]) : []);
+  const replicated = clusterConfig.known ? new Set(clusterConfig.value.replication.map((job) => job.vmid)) : undefined;
+  return knownValue(
+    placements.value.map(({ vmid, kind, node }): GuestFacts => {
+      const row = rows.get(vmid);
+      const service = services.get(getHaServiceId({ kind, vmid }));
+      const config = configs.known ? configs.value.get(vmid) : undefined;
+      return {
+        vmid,
+        kind,
+        node,
+        name: row?.name ?? '',
+        status: parseGuestStatus(row?.status),
+        memoryBytes: row?.maxMemoryBytes === undefined ? unknownValue('its node has not reported it') : knownValue(row.maxMemoryBytes),
+        ...(row?.usedBytes === undefined ? {} : { usedBytes: row.usedBytes }),
+        template: row?.template ?? false,
+        tags: row?.tags ?? [],
+        config: !configs.known
+          ? configs
+          : config === undefined
+            ? unknownValue(`the config of guest ${vmid} is missing, or exists on more than one node`)
+            : config.config,
+        ...(row?.lock === undefined ? {} : { lock: row.lock }),
+        ...(row?.pool === undefined ? {} : { pool: row.pool }),
+        ...(replicated?.has(vmid) === false
+          ? {}
+          : { replicas: unknownValue(clusterConfig.known ? 'its node has not been queried yet' : clusterConfig.why) }),
+        ...(service === undefined || service.requested === 'ignored'
+          ? {}
+          : { ha: { requested: service.requested, crmState: service.state } }),
+      };
+    }),
+  );
+}
