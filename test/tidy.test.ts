@@ -267,3 +267,13 @@ test('markup must be plain ASCII: the bundler cannot escape a tagged template, a
   );
   assert.deepEqual(wrong, []);
 });
+
+test('no file or folder name contains a backslash, which some tools reject', () => {
+  const paths = ['src', 'sim', 'test', 'lab', 'bench', 'docs', 'debian'].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }),
+  );
+  assert.deepEqual(
+    paths.filter((path) => path.includes('\\')),
+    [],
+  );
+});

@@ -68,6 +68,7 @@ export async function buildOverlayLayer(
 
   await cp(fileURLToPath(new URL('../files', import.meta.url)), root, { recursive: true, verbatimSymlinks: true });
   await runInChroot('chown', '-R', 'root:root', '/usr/local/lib/proxroll-lab', '/etc/ssh/sshd_config.d', '/etc/systemd/system');
+  await keepLabMountsAcrossSoftReboot(root);
   for (const program of plan.standIns) await installStubProgram(runInChroot, program);
   if (repository.suite === 'bookworm') await exposeBootIdToSandbox(root);
   const folder = join(root, 'tmp/v1');
@@ -96,6 +97,18 @@ async function installStubProgram(runInChroot: (...argv: readonly string[]) => P
   const path = `/usr/bin/${program}`;
   await runInChroot('dpkg-divert', '--quiet', '--local', '--rename', '--divert', `${path}.real`, '--add', path);
   await runInChroot('ln', '-s', `/usr/local/lib/proxroll-lab/${program}`, path);
+}
+
+/**
+ * The lab mounts these folders from outside the host, so they could not be mounted again after a soft reboot. The drop-ins are
+ * not in `lab/files`, because systemd escapes a dash with a backslash, which some tools reject in a file name.
+ */
+async function keepLabMountsAcrossSoftReboot(root: string): Promise<void> {
+  for (const unit of ['etc-pve', 'etc-pve-', 'run-proxroll\\x2dlab', 'run-qemu\\x2dserver']) {
+    const folder = join(root, `etc/systemd/system/${unit}.mount.d`);
+    await mkdir(folder);
+    await writeFile(join(folder, 'lab.conf'), '[Unit]\nDefaultDependencies=no\n');
+  }
 }
 
 /**

@@ -73,10 +73,14 @@ export async function listAbandonedLabRuns(): Promise<readonly LabRun[]> {
   return (await listLabRuns()).filter((run) => !living.has(run.name));
 }
 
+/**
+ * Lists the runs by their folders. Cgroups are not listed, because they are shared with labs that use another temporary folder,
+ * whose owners cannot be read from here. A run's folder is created before its cgroup and removed after it.
+ */
 async function listLabRuns(): Promise<readonly LabRun[]> {
   const mount = await findCgroupMount();
-  const names = new Set([...(await readdir(parent)), ...(await readdir(mount))].filter((name) => name.startsWith(prefix)));
-  return [...names].sort().map((name) => describeLabRun(name, mount));
+  const names = (await readdir(parent)).filter((name) => name.startsWith(prefix));
+  return names.sort().map((name) => describeLabRun(name, mount));
 }
 
 function describeLabRun(name: string, mount: string): LabRun {
