@@ -17,7 +17,8 @@ import type { CliActions, GlobalCliOptions, CliConnectionScope } from './cli/int
 import { formatSecretProblem, type NotificationReceiverSet } from './cli/actions/loaded-receivers.ts';
 import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } from './cli/errors.ts';
 import { combineRunListeners, createNotificationListener } from './cli/actions/run-listeners.ts';
-import { createCliActions, type CliActionDependencies } from './cli/actions/cli-actions.ts';
+import { createCliActions } from './cli/actions/cli-actions.ts';
+import type { CliActionDependencies } from './cli/actions/action-dependencies.ts';
 import { CommandFailedError, type HostShell } from './clients/core/command.ts';
 import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';

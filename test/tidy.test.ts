@@ -39,7 +39,7 @@ const outside = ['test', 'lab', 'bench', 'docs'].flatMap(readSources);
 
 const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
-const runState = 'src/engine/journal/run-state.ts';
+const runState = ['src/engine/journal/run-state.ts', 'src/engine/journal/run-state-reducer.ts'];
 
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -54,9 +54,9 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   // Stages use the estimates that users see to decide whether a turn fits into a maintenance window.
   'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts'],
   // Output code sees only the state that is derived from a run's journal.
-  'src/report/': [...foundation, runState],
-  'src/logging/': [...foundation, runState, 'src/report/'],
-  'src/notifications/': [...foundation, runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
+  'src/report/': [...foundation, ...runState],
+  'src/logging/': [...foundation, ...runState, 'src/report/'],
+  'src/notifications/': [...foundation, ...runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
   'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/notifications/run-listener.ts'],
   'src/web/': [...foundation, 'src/engine/', 'src/report/', 'src/logging/', 'src/notifications/'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/web/http-messages.ts'],

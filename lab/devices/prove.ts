@@ -16,7 +16,7 @@ import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOper
 import { killServiceRepeatedly } from '../patching/prove.ts';
 import { printHeading, printSection, formatSeconds, formatVerdicts } from '../verification/report.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
-import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { findMissingText, createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { LabRequest } from '../cli/request.ts';
@@ -187,10 +187,6 @@ function mirrorSwitchOutages(cluster: LabCluster, controller: SimUnifiController
 
 function setCable({ name }: LabNode, link: 0 | 1, up: boolean): void {
   setLinkState(name, up, link).catch((error: unknown) => console.error(`lab: link ${link} of ${name} could not be changed:`, error));
-}
-
-function findMissingText(text: string, wanted: RegExp): readonly string[] {
-  return wanted.test(text) ? [] : [`not said: ${wanted.source}`];
 }
 
 function findRestartsOutOfOrder(starts: readonly string[], site: UnifiControllerSpec['devices']): readonly string[] {

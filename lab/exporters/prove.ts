@@ -20,7 +20,7 @@ import { prepareBaseFileSystem } from '../rootfs.ts';
 import { runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { prepareTools } from '../tools.ts';
-import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { findMissingText, createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
 import { downloadMonitoringPackages } from './packages.ts';
 
@@ -143,8 +143,4 @@ interface UpAnswer {
 
 function collapseWhitespace(text: string): string {
   return text.replaceAll(/\s+/g, ' ');
-}
-
-function findMissingText(text: string, wanted: RegExp): readonly string[] {
-  return wanted.test(text) ? [] : [text.trim()];
 }

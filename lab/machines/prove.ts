@@ -25,7 +25,7 @@ import { prepareBaseFileSystem } from '../rootfs.ts';
 import { runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
 import { prepareTools } from '../tools.ts';
 import { matchStepStarted, readLatestJournalEntries, waitForJournalEvent } from '../verification/journal.ts';
-import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { findMissingText, createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
 import { getStandaloneHostAddress, sudoUserName, routeBackupServerCommands, sambaAccount, StandaloneHosts } from './standalone-hosts.ts';
 import { listBackupServerPackages, listOpenMediaVaultPackages, omvPendingChangesFile, listMediaPlayerPackages } from './packages.ts';
@@ -202,10 +202,6 @@ const buildSlowWriteScript = (forS: number): string => `(echo begin; sleep ${for
   smbclient //${getStandaloneHostAddress('nas')}/data -U ${sambaAccount.name}%${sambaAccount.password} -c 'put /dev/stdin notes.txt'
 smbclient //${getStandaloneHostAddress('nas')}/data -U ${sambaAccount.name}%${sambaAccount.password} -c 'get notes.txt /tmp/notes.txt' || sleep 1
 [ "$(tail -n 1 /tmp/notes.txt)" = end ] && echo whole`;
-
-function findMissingText(text: string, wanted: RegExp): readonly string[] {
-  return wanted.test(text) ? [] : [`not said: ${wanted.source}`];
-}
 
 function findStepStartMs(entries: readonly JournalEntry[], step: string): number {
   return entries.find(({ event }) => matchStepStarted(step)(event))?.at ?? 0;

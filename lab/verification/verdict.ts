@@ -148,3 +148,8 @@ export function findQuorumLosses({ quorum, away, beganMs }: RunEvidence): string
     .filter(({ atMs, host }) => !away.some((each) => each.host === host && atMs >= each.fromMs && atMs <= each.toMs))
     .map(({ host, atMs, text }) => `${host} at ${new Date(atMs).toISOString()}: ${text}`);
 }
+
+/** Returns one problem if the text does not match the pattern, and none if it does. */
+export function findMissingText(text: string, pattern: RegExp): readonly string[] {
+  return pattern.test(text) ? [] : [`expected ${pattern.source} in: ${text.trim()}`];
+}

@@ -7,7 +7,8 @@ import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../model/gues
 import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
 import { getShortStepKind, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
-import { applyJournalEntry, type RunState } from '../engine/journal/run-state.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
 import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
 import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';

@@ -3,7 +3,8 @@ import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
 import type { PackageSet } from '../../src/model/packages/package-set.ts';
 import type { GuestEvacuation, Plan, NodePlan } from '../../src/model/plan/plan.ts';
 import { buildNodeStepId, type Step, type NodeStepKind } from '../../src/model/plan/step.ts';
-import { replayJournalEntries, type RunState } from '../../src/engine/journal/run-state.ts';
+import type { RunState } from '../../src/engine/journal/run-state.ts';
+import { replayJournalEntries } from '../../src/engine/journal/run-state-reducer.ts';
 
 process.env['TZ'] = 'UTC';
 

@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto';
 import type { JournalEntry, RunEvent } from '../../model/run/event.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { FileTooLargeError, DiskFullError, type StateStore } from '../../ports/store.ts';
-import { createJournalReducer, applyJournalEntry, type RunState } from './run-state.ts';
+import type { RunState } from './run-state.ts';
+import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
 
 /** Increase this when the meaning of an entry changes. A journal with a different version is refused. */
 const journalVersion = 1;

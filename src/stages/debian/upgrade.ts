@@ -1,41 +1,28 @@
 /** Runs `apt-get dist-upgrade` as a transient unit. Success is judged by the exit code, `dpkg --audit` and the installed versions. */
-import { distUpgradeArgv, heldPackagesQuery } from '../../clients/apt/apt-get.ts';
+import { distUpgradeArgv } from '../../clients/apt/apt-get.ts';
 import { partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import { withAptStatusOutput } from './clients/apt-status.ts';
 import { findFailedAptHook } from './clients/apt-warnings.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import {
   wasDpkgBusyDuringAudit,
-  listPackagesInDpkgAudit,
   formatDpkgAudit,
   dpkgAuditQuery,
-  installedPackagesQuery,
   unmergedConffilesQuery,
   formatDpkgRepairCommands,
-  listHalfInstalledPackages,
-  type InstalledVersions,
 } from '../../clients/apt/dpkg.ts';
 import { bootIdQuery, holdFilesQuery } from '../../clients/linux/host.ts';
 import { readPackageState, clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
-import { runQuery, runQueries } from '../../clients/core/query.ts';
+import { runQueries } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
-import { pluralize, formatDuration } from '../../model/text/format.ts';
-import {
-  stripArchitecture,
-  isPackageChangePending,
-  isPackageSubset,
-  diffPackageSets,
-  getPackageSetFingerprint,
-  type PackageChange,
-  type PackageSet,
-} from '../../model/packages/package-set.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { isPackageSubset, diffPackageSets, getPackageSetFingerprint, type PackageSet } from '../../model/packages/package-set.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import type { UpgradeStep } from '../../model/plan/step.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
+import type { StepHandler } from '../../engine/steps/step-handler.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { SingleUseStepCache } from '../../engine/per-run-state.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
@@ -49,30 +36,20 @@ import {
   hasSystemdJobJustEnded,
   readSystemdJobState,
   saveAptJobLog,
-  buildPackageLockWaitResult,
   buildPackageLockRetryResult,
   startSystemdJob,
   buildJobStillRunningResult,
   type SystemdJobState,
 } from './systemd-job.ts';
+import {
+  type UpgradeTarget,
+  type BeforeUpgrade,
+  assertNotRebooted,
+  verifyUpgrade,
+  isApplied,
+  formatInterruptionAdvice,
+} from './verify-upgrade.ts';
 
-/**
- * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
- * dpkg is never repaired automatically.
- */
-interface BeforeUpgrade {
-  readonly [key: string]: string | boolean | readonly string[];
-  /**
-   * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again. Old journals lack
-   * this field.
-   */
-  readonly bootId?: string;
-  /** Whether dpkg was healthy before the upgrade. If so, any unfinished packages were caused by this upgrade. */
-  readonly whole: boolean;
-  readonly keptConffiles: readonly string[];
-}
-
-type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
 /**
@@ -244,119 +221,4 @@ async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: R
   const { scripts } = await runQueries(getHostShell(context, node), { scripts: runningPackageScriptsQuery });
   const [longest] = valueOrDefault(scripts, []);
   return longest === undefined ? undefined : `${longest.name} has been running on ${node} for ${formatDuration(longest.forMs)}`;
-}
-
-function formatInterruptionAdvice(node: string): string {
-  return `find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
-}
-
-/** The upgrade is done if no package is unfinished and every package has at least its planned version. */
-async function verifyUpgrade(
-  step: UpgradeTarget,
-  remembered: BeforeUpgrade,
-  context: RunContext,
-  unit: 'absent' | 'repaired' | 'succeeded',
-): Promise<StepProbeResult> {
-  const { node, set } = step;
-  const { audit, installed, kept } = await runQueries(getHostShell(context, node), {
-    audit: dpkgAuditQuery,
-    installed: installedPackagesQuery,
-    kept: unmergedConffilesQuery,
-  });
-  if (!audit.known) return { yes: false, seen: audit.why };
-  if (!installed.known) return { yes: false, seen: installed.why };
-  if (wasDpkgBusyDuringAudit(audit.value))
-    return buildPackageLockWaitResult(
-      'dpkg',
-      node,
-      `another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
-    );
-  const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
-  if (audit.value === '' && missing.length === 0) {
-    await warnAboutKeptConffiles(node, remembered, kept, context);
-    return { yes: true, detail: pluralize(set.changes.length, 'package') };
-  }
-  const seen = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
-  if (unit !== 'succeeded' && audit.value === '')
-    assertNotRebooted(
-      node,
-      remembered.bootId,
-      await runQuery(getHostShell(context, node), bootIdQuery),
-      `${missing.length} of ${pluralize(set.changes.length, 'package')} not installed`,
-    );
-  if (unit !== 'succeeded' && audit.value !== '' && mayRepairDpkg(step, remembered, audit.value, context.runtime.config.repair_dpkg)) {
-    const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
-    return {
-      yes: false,
-      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
-      next: formatInterruptionAdvice(node),
-      again: true,
-    };
-  }
-  // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
-  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
-  const held = await listHeldPackages(missing, node, context);
-  throw new PauseError('upgrade.incomplete', {
-    what:
-      unit !== 'succeeded'
-        ? `the upgrade of ${node} was interrupted`
-        : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
-    seen,
-    next: (retry) =>
-      `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: ${retry}`,
-  });
-}
-
-function isApplied({ changes, removals }: PackageSet, installed: InstalledVersions): boolean {
-  return (
-    !changes.some((change) => isPackageChangePending(change, installed)) &&
-    removals.every((name) => installed[stripArchitecture(name)] === undefined)
-  );
-}
-
-function formatMissingPackages(missing: readonly PackageChange[], installed: InstalledVersions): string {
-  const listed = missing
-    .slice(0, 3)
-    .map(({ name, to }) => `${name} is ${installed[stripArchitecture(name)] ?? 'not installed'}, not ${to}`)
-    .join('; ');
-  return missing.length > 3 ? `${listed}; and ${missing.length - 3} more` : listed;
-}
-
-/** Warns about modified configuration files that dpkg kept although the package ships a new version. */
-async function warnAboutKeptConffiles(
-  node: string,
-  { keptConffiles }: BeforeUpgrade,
-  now: QueryResult<readonly string[]>,
-  context: RunContext,
-): Promise<void> {
-  if (!now.known) return;
-  const before = Array.isArray(keptConffiles) ? keptConffiles : now.value;
-  const files = now.value.filter((file) => !before.includes(file)).map((file) => file.replace(/ [\d.]+$/, ''));
-  if (files.length === 0) return;
-  await context.record({
-    type: 'warned',
-    subject: node,
-    what: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
-    next: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
-  });
-}
-
-/**
- * A reboot invalidates the drain, because stopped guests start with the node, some of them after a delay.
- *
- * @throws PauseError if the node has rebooted.
- */
-function assertNotRebooted(node: string, expectedBootId: string | undefined, bootId: string, missing: string): void {
-  if (expectedBootId === undefined || bootId === expectedBootId) return;
-  throw new PauseError('upgrade.incomplete', {
-    what: `${node} rebooted before its upgrade finished`,
-    seen: `its boot ID has changed; ${missing}`,
-    next: (retry) =>
-      `find out why ${node} went down, then: ${retry}; guests that started at boot are evacuated again before the upgrade continues`,
-  });
-}
-
-async function listHeldPackages(missing: readonly PackageChange[], node: string, context: RunContext): Promise<readonly string[]> {
-  const { holds } = await runQueries(getHostShell(context, node), { holds: heldPackagesQuery });
-  return holds.known ? missing.map((change) => stripArchitecture(change.name)).filter((name) => holds.value.includes(name)) : [];
 }

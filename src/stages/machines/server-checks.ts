@@ -15,7 +15,7 @@ import { runQueryList, runQueries } from '../../clients/core/query.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { getHostShell } from '../../engine/run-context.ts';
-import type { ExtraMachineBaselineChecks, MachineBaseline } from '../os-patching/verification/baseline.ts';
+import type { ExtraMachineBaselineChecks, MachineBaseline } from '../os-patching/verification/read-baseline.ts';
 import { readActiveStoragesServedByMachine } from './served-storages.ts';
 
 export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {

@@ -4,7 +4,8 @@ import { createNotificationListener } from '../../../src/cli/actions/run-listene
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
-import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
+import type { RunState } from '../../../src/engine/journal/run-state.ts';
+import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { node, clusterState } from '../../builders.ts';
 import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';

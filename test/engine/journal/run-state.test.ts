@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJournal } from '../../../src/engine/journal/journal.ts';
-import { createJournalReducer, applyJournalEntry, replayJournalEntries, type RunState } from '../../../src/engine/journal/run-state.ts';
+import type { RunState } from '../../../src/engine/journal/run-state.ts';
+import { createJournalReducer, applyJournalEntry, replayJournalEntries } from '../../../src/engine/journal/run-state-reducer.ts';
 import { readJournalFixtures } from '../../journal-fixtures.ts';
 
 const journals = readJournalFixtures().map(({ run, text }) => parseJournal(run, text).entries);

@@ -5,7 +5,8 @@ import { buildMachineStatusRows } from '../../../src/report/status/machine-rows.
 import { buildRunTimeSpans } from '../../../src/report/run-report/time-spans.ts';
 import { findRunDelays } from '../../../src/report/run-report/time-breakdown.ts';
 import { formatTable } from '../../../src/report/terminal/table.ts';
-import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
+import type { RunState } from '../../../src/engine/journal/run-state.ts';
+import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { simulateRunForReport } from '../simulated-run.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { suggestGuestAccessFix } from '../../../src/stages/os-patching/inspect-machine.ts';
-import { diffMachineBaselines } from '../../../src/stages/os-patching/verification/baseline.ts';
+import { suggestGuestAccessFix } from '../../../src/stages/os-patching/guest-access-advice.ts';
+import { diffMachineBaselines } from '../../../src/stages/os-patching/verification/baseline-diff.ts';
 import {
   filterPackagesNeedingRestart,
   listMachineRestartReasons,

@@ -2,7 +2,8 @@
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
-import { createMachineBaselineHandlers, type ExtraMachineBaselineChecks } from '../verification/baseline.ts';
+import { createMachineBaselineHandlers } from '../verification/baseline.ts';
+import type { ExtraMachineBaselineChecks } from '../verification/read-baseline.ts';
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
 import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachineListsHandler, upgradeMachineHandler } from './apt.ts';
 import { restartMachineHandler } from './restart.ts';

@@ -1,169 +1,23 @@
 /** Records what is running on a machine before anything changes, and verifies afterwards that it is all running again. */
-import type { HostShell } from '../../../clients/core/command.ts';
-import {
-  dockerContainersQuery,
-  enabledServicesQuery,
-  filterEnabledServices,
-  listeningPortsQuery,
-  dataFileSystemMountsQuery,
-  globalIpAddressesQuery,
-  podmanContainersQuery,
-  runningServicesQuery,
-  bootAndInitStartIdQuery,
-} from '../../../clients/linux/os-facts.ts';
-import {
-  mountsExpectedAfterBootQuery,
-  processServicesQuery,
-  autostartContainersQuery,
-  getContainerServiceName,
-  isSwarmTask,
-  swarmNodeCountQuery,
-  listAutostartedItems,
-  listFailedEnabledUnits,
-  buildAutostartKey,
-  type AutostartFacts,
-} from '../clients/autostart.ts';
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { netstatListenersQuery, openrcEnabledServicesQuery, openrcStartedServicesQuery } from '../clients/openrc.ts';
-import { runQuery, runQueryList, runQueries } from '../../../clients/core/query.ts';
-import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
-import { unattendedUpgradesService } from '../../../clients/apt/unattended-upgrades.ts';
+import { runQuery } from '../../../clients/core/query.ts';
 import { assessMachineDowntime } from '../../../gates/disruption.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
-import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
-import { listPassingServiceChecks, getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
+import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
 import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
-
-/** What is running on a machine, as lists of names under keys such as `services` or `ports`. A list that could not be read is absent. */
-export interface MachineBaseline {
-  readonly [what: string]: readonly string[];
-}
-
-/** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
-export interface ExtraMachineBaselineChecks {
-  read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
-  /** Maps the key of each list to a function that formats the message for an item that has disappeared. */
-  readonly missing: Readonly<Record<string, (name: string) => string>>;
-}
+import { type ExtraMachineBaselineChecks, readBaseline, type MachineBaseline } from './read-baseline.ts';
+import { type MachineBaselineDifference, diffMachineBaselines } from './baseline-diff.ts';
 
 const noExtraChecks: ExtraMachineBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
-
-const baselineQueries = {
-  running: runningServicesQuery,
-  enabled: enabledServicesQuery,
-  started: openrcStartedServicesQuery,
-  runlevels: openrcEnabledServicesQuery,
-  listeners: listeningPortsQuery,
-  plainListeners: netstatListenersQuery,
-  mounts: dataFileSystemMountsQuery,
-  docker: dockerContainersQuery,
-  podman: podmanContainersQuery,
-  failed: failedUnitsQuery,
-  addresses: globalIpAddressesQuery,
-  start: bootAndInitStartIdQuery,
-};
-
-/** @param isFirstReading True for the reading before the upgrade, which also records what starts automatically at boot. */
-async function readBaseline(
-  step: MachineStep,
-  context: RunContext,
-  extra: ExtraMachineBaselineChecks,
-  isFirstReading: boolean,
-): Promise<MachineBaseline> {
-  const hostShell = getHostShell(context, step.node);
-  const {
-    listeners: withPrograms,
-    plainListeners,
-    docker,
-    podman,
-    running,
-    enabled: allEnabled,
-    started,
-    runlevels,
-    start,
-    ...facts
-  } = await runQueries(hostShell, baselineQueries);
-  // Every Linux system has a boot ID. If even that cannot be read, the other queries have failed too, and the baseline would be empty.
-  if (isFirstReading && !start.known) throw new UnreadableStateError(start.why);
-  const removedService = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
-  const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== removedService));
-  // Systems without systemd or `ss` fall back to OpenRC and `netstat`.
-  const services =
-    running.known && enabled.known
-      ? knownValue(filterEnabledServices(running.value, enabled.value))
-      : keepRunlevelServices(started, runlevels);
-  const listeners = withPrograms.known ? withPrograms : plainListeners;
-  const ports = mapQueryResult(listeners, (all) => all.map(({ place }) => place));
-  const programs = mapQueryResult(listeners, (all) => all.map(({ program = '' }) => program));
-  // The `docker` command may be an alias for Podman, so duplicates are removed.
-  const names = docker.known && podman.known ? knownValue([...new Set([...docker.value, ...podman.value])].sort()) : docker;
-  const containers = mapQueryResult(names, (all) => [...new Set(all.map(getContainerServiceName))]);
-  const lists = Object.entries({ ...facts, start: mapQueryResult(start, (value) => [value]), services, ports, programs, containers });
-  const answers = await listPassingServiceChecks(
-    step,
-    { addresses: valueOrDefault(facts.addresses, []), ports: valueOrDefault(ports, []) },
-    context,
-  );
-  const readable = Object.fromEntries(lists.flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));
-  const lasting = isFirstReading
-    ? listAutostartedItems({
-        enabled: valueOrDefault(enabled, []),
-        listeners: valueOrDefault(listeners, []),
-        mounts: valueOrDefault(facts.mounts, []),
-        ...(await readAutostartFacts(
-          hostShell,
-          { docker: valueOrDefault(docker, []), podman: valueOrDefault(podman, []) },
-          valueOrDefault(enabled, []),
-        )),
-      })
-    : listFailedEnabledUnits(valueOrDefault(facts.failed, []), valueOrDefault(enabled, [])).map((name) =>
-        buildAutostartKey('failed', name),
-      );
-  return { ...readable, answers, lasting, ...(await extra.read(step, context)) };
-}
-
-/**
- * Keeps the OpenRC services that belong to a runlevel. Services that were started by hand are not expected to come back after a restart.
- */
-function keepRunlevelServices(
-  started: QueryResult<readonly string[]>,
-  runlevels: QueryResult<readonly string[]>,
-): QueryResult<readonly string[]> {
-  return started.known && runlevels.known ? knownValue(started.value.filter((name) => runlevels.value.includes(name))) : started;
-}
-
-async function readAutostartFacts(
-  hostShell: HostShell,
-  { docker, podman }: Readonly<Record<'docker' | 'podman', readonly string[]>>,
-  enabled: readonly string[],
-): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
-  // Podman has no daemon, so its containers start at boot only if this service is enabled.
-  const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
-  const { owners, mountedAtBoot } = await runQueries(hostShell, {
-    owners: processServicesQuery,
-    mountedAtBoot: mountsExpectedAfterBootQuery,
-  });
-  const restarted = await runQueryList(hostShell, [
-    ...(docker.length === 0 ? [] : [autostartContainersQuery('docker', docker)]),
-    ...(ofPodman.length === 0 ? [] : [autostartContainersQuery('podman', ofPodman)]),
-  ]);
-  return {
-    owners: valueOrDefault(owners, []),
-    mountedAtBoot: valueOrDefault(mountedAtBoot, []),
-    containers: [...docker, ...podman],
-    restarted: restarted.flatMap((names) => valueOrDefault(names, [])),
-    isSwarmAlone: docker.some(isSwarmTask) && valueOrDefault((await runQueries(hostShell, { nodes: swarmNodeCountQuery })).nodes, 0) === 1,
-  };
-}
 
 /** Returns the steps that record a machine's baseline and compare the machine with it. */
 export function createMachineBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
@@ -222,63 +76,6 @@ const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
       onTimeout: pauseOnTimeout('check.blocked', (node) => `${node} cannot be patched now`, 'once that is resolved: proxroll run'),
     },
   );
-
-const missingItemMessages: Readonly<Record<string, (name: string, before: MachineBaseline) => string>> = {
-  services: (name) => `service ${name} is not running`,
-  ports: (name, { ports = [], programs = [] }) => {
-    const program = programs[ports.indexOf(name)] ?? '';
-    return `port ${name}${program === '' ? '' : ` (${program})`} is no longer open`;
-  },
-  mounts: (name) => `${name} is no longer mounted`,
-  containers: (name) => `container ${name} is not running`,
-  answers: (name) => `${name} does not respond`,
-};
-
-export interface MachineBaselineDifference {
-  /** Messages about items that should have started automatically but are missing or have failed. */
-  readonly regressions: readonly string[];
-  /** Problems that a rollback would not fix: lists that can no longer be read, and hardware faults such as a failing disk. */
-  readonly beyondRollback: readonly string[];
-  /** Messages about missing items that were transient or had been started by hand. */
-  readonly notAutostarted: readonly string[];
-}
-
-const hardwareLists: readonly string[] = ['disks'];
-/** A missing port, mount or container counts as a regression only if it is set up to start automatically at boot. */
-const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
-
-/** Returns what has disappeared or failed since the baseline was recorded. */
-export function diffMachineBaselines(
-  before: MachineBaseline,
-  current: MachineBaseline,
-  extra: ExtraMachineBaselineChecks['missing'] = {},
-): MachineBaselineDifference {
-  const counts = (what: string, name: string): boolean | 'not-undone' => {
-    if (hardwareLists.includes(what)) return 'not-undone';
-    return !autostartOnlyLists.includes(what) || before['lasting']?.includes(buildAutostartKey(what, name)) === true;
-  };
-  const messages = { ...missingItemMessages, ...extra };
-  const lost = Object.entries(messages).flatMap(([what, format]) =>
-    current[what] === undefined
-      ? []
-      : (before[what] ?? [])
-          .filter((name) => current[what]?.includes(name) === false)
-          .map((name) => ({ counts: counts(what, name), text: format(name, before) })),
-  );
-  const since = (what: string) => (current[what] ?? []).filter((name) => before[what]?.includes(name) === false);
-  const failed = since('failed').map((name) => {
-    return { counts: current['lasting']?.includes(buildAutostartKey('failed', name)) === true, text: `${name} has failed` };
-  });
-  const unreadable = Object.keys(messages).flatMap((what) =>
-    before[what] !== undefined && current[what] === undefined ? [`the list of ${what} can no longer be read`] : [],
-  );
-  const all = [...lost, ...failed, ...since('troubles').map((text) => ({ counts: true, text }))];
-  return {
-    regressions: all.flatMap(({ counts: is, text }) => (is === true ? [text] : [])),
-    beyondRollback: [...unreadable, ...all.flatMap(({ counts: is, text }) => (is === 'not-undone' ? [text] : []))],
-    notAutostarted: all.flatMap(({ counts: is, text }) => (is === false ? [text] : [])),
-  };
-}
 
 /**
  * Stores, for each verification step, the problems it last saw and since when. A good result must last for a while, because a service may

@@ -8,7 +8,7 @@ import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.t
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
-import { prefetchDrainPreconditions } from '../steps/drain.ts';
+import { prefetchDrainPreconditions } from '../steps/drain-prefetch.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { runNodeTurn } from './node-turn.ts';
 import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';

@@ -1,8 +1,7 @@
 /** Drains a node. Each round checks again which guests are left. HA guests are only watched, because the HA manager moves them. */
 import { countFreeMigrationSlots } from '../placement/concurrency.ts';
-import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
@@ -29,32 +28,23 @@ import {
   continueOfflineMove,
   tryStartMoveToFreeCapacity,
   tryEvacuateGuest,
-  type DrainState,
 } from '../migration/drain-dispatch.ts';
 import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure } from '../migration/drain-results.ts';
 import { followStorageServerShutdown } from '../migration/storage-server-shutdown.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
-import { repeatHaMaintenanceRequest, haMaintenanceOnHandler } from './ha-maintenance.ts';
+import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
-import {
-  prefetchMigrationPreconditions,
-  hasPrefetchedPreconditions,
-  createMigrationPreconditionCache,
-  takeMigrationPreconditionCache,
-} from '../migration/precondition-cache.ts';
+import { prefetchMigrationPreconditions, takeMigrationPreconditionCache } from '../migration/precondition-cache.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { getActiveGuestMoves } from '../migration/guest-operation.ts';
 import {
   assertNoHaGuestInErrorState,
   assertNoGuestAbandonedByHa,
   assertNoHaContainerStuckStopped,
-  assertNoHaGuestStuckOnLock,
   describePendingHaMaintenance,
   describeActiveHaMoves,
   describePendingHaContainerStart,
-  assertNoHaMoveKeepsFailing,
-  describeFailedHaMoves,
   getHaGuestLocations,
 } from '../migration/ha-drain.ts';
 import { causedGuestDowntime } from '../migration/offline-move-phases.ts';
@@ -66,19 +56,10 @@ import {
   formatRemainingGuests,
   mayEvacuateGuestYet,
 } from '../migration/remaining-guests.ts';
-import { listPendingMovesToFreeCapacity } from '../migration/reserved-capacity.ts';
+import { type DrainStepState, describeStuckHaGuests, assertMaintenanceInTime, isShuttingDown, checkForStall } from './drain-watchdog.ts';
+import { listNextGuestsToMove, limitToPrefetchBatch } from './drain-prefetch.ts';
 
-/** A warning is logged if no guest has moved for this long. */
-const stallTimeoutMs = 5 * 60_000;
 const maxStateAgeMs = 60_000;
-
-interface DrainStepState extends DrainState {
-  /** This tracks which guests are not moving, when they were last checked for permanent failures, and whether the user was warned. */
-  stall: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean };
-  hasWarnedOfPause: boolean;
-  /** The preconditions of these guests are prefetched, because they probably move next. This is `undefined` before the first round. */
-  next: readonly GuestFacts[] | undefined;
-}
 
 export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
@@ -294,120 +275,4 @@ async function warnAboutPendingPause(waitedFor: string, drain: DrainStepState): 
   const { what, next } = drain.pause.reason;
   const warning = `${what}; the run pauses after it has finished with ${waitedFor}`;
   await drain.context.record({ type: 'warned', subject: drain.step.node, what: warning, next });
-}
-
-/**
- * Warns once if no guest has moved for a while.
- *
- * @throws PauseError if an HA guest is stuck and waiting cannot help.
- */
-async function checkForStall(
-  seen: string,
-  remaining: readonly GuestFacts[],
-  guests: readonly GuestFacts[],
-  activeMoves: readonly GuestMove[],
-  drain: DrainStepState,
-): Promise<void> {
-  const { step, context } = drain;
-  const { clock } = context.runtime.ports;
-  const vmids = remaining.map((guest) => guest.vmid).join(',');
-  const now = clock.elapsed();
-  // The user already knows about guests that were given extra time to shut down.
-  const areAllShuttingDown = remaining.every((guest) => isShuttingDown(guest, drain)) && remaining.length > 0;
-  if (vmids !== drain.stall.vmids || activeMoves.length > 0 || areAllShuttingDown)
-    drain.stall = { vmids, checkedAtMs: now, hasWarned: false };
-  if (now - drain.stall.checkedAtMs < stallTimeoutMs) return;
-  const { hasWarned } = drain.stall;
-  drain.stall = { ...drain.stall, checkedAtMs: now, hasWarned: true };
-  await assertNoHaGuestStuckOnLock(step.node, guests, context);
-  await assertNoHaMoveKeepsFailing(step, remaining.filter(isRunningHaGuest), context);
-  if (hasWarned) return;
-  await context.record({
-    type: 'warned',
-    subject: step.node,
-    what: `no guest has moved for ${stallTimeoutMs / 60_000} minutes: ${seen}`,
-    next: `${formatStallAdvice(remaining)}; the drain times out after ${context.runtime.config.deadlines.drain} min in total`,
-  });
-}
-
-function isShuttingDown({ vmid }: GuestFacts, { records }: DrainState): boolean {
-  return records.get(vmid).pendingShutdown !== undefined;
-}
-
-function isRunningHaGuest(guest: GuestFacts): boolean {
-  return guest.ha !== undefined && needsEvacuation(guest);
-}
-
-/** Explains why HA guests are still on the node. The list is empty if that cannot be read. */
-async function describeStuckHaGuests(step: DrainStep, context: RunContext): Promise<readonly string[]> {
-  if (!isHaInUse(context.getClusterState())) return [];
-  try {
-    const { guests } = await refreshClusterState(context);
-    return await describeFailedHaMoves(
-      step,
-      guests.filter((guest) => guest.node === step.node && isRunningHaGuest(guest)),
-      context,
-    );
-  } catch (error) {
-    if (isTransientError(error)) return [];
-    throw error;
-  }
-}
-
-function formatStallAdvice(remaining: readonly GuestFacts[]): string {
-  const locked = remaining.find((guest) => guest.lock !== undefined);
-  if (locked !== undefined)
-    return `check whether a task is using ${formatGuestTitle(locked)}; if not, unlock it on ${locked.node}: ${formatUnlockCommand(locked)}`;
-  const haGuests = remaining.filter((guest) => guest.ha !== undefined);
-  if (remaining.length > 0 && haGuests.length === 0) return 'check these guests on their node';
-  const container = haGuests.find(({ kind }) => kind === 'lxc');
-  // The HA manager shuts a container down to move it and never kills it (`migrate` in PVE::HA::Resources::PVECT). We suggest `lxc-stop`,
-  // because `pct stop` would tell the manager to keep the container stopped.
-  const killAdvice =
-    container === undefined
-      ? ''
-      : `; if ${formatGuestTitle(container)} does not shut down, force it off on ${container.node}: lxc-stop --kill --name ${container.vmid}`;
-  return `check ha-manager status and the pve-ha-crm log on the HA master${killAdvice}`;
-}
-
-/** @throws PauseError if the HA manager has not put the node into maintenance within `deadlines.maintenance`. */
-function assertMaintenanceInTime(
-  pendingMaintenance: string | undefined,
-  { ha }: ClusterState,
-  { step, beganAtMs, context }: DrainStepState,
-): void {
-  const { config, ports } = context.runtime;
-  if (pendingMaintenance === undefined || ports.clock.elapsed() - beganAtMs < minutesToMs(config.deadlines.maintenance)) return;
-  const state = ha.known && ha.value.kind === 'used' ? ha.value.nodes[step.node]?.state : undefined;
-  if (state === 'unknown' || state === 'fence')
-    throw new PauseError('maintenance.deadline', {
-      what: `${step.node} went offline while its guests were being moved`,
-      seen: pendingMaintenance,
-      next: `find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume`,
-    });
-  throw new PauseError(
-    'maintenance.deadline',
-    haMaintenanceOnHandler.onTimeout({ ...step, kind: 'maintenance-on' }, pendingMaintenance).reason,
-  );
-}
-
-/** Prefetches the migration preconditions of the node's first guests while packages download or the previous node's guests return. */
-export async function prefetchDrainPreconditions(node: string, context: RunContext): Promise<void> {
-  if (hasPrefetchedPreconditions(node, context)) return;
-  const first = listNextGuestsToMove(node, () => false, context);
-  await prefetchMigrationPreconditions(first, context.getClusterState(), createMigrationPreconditionCache(node, context));
-}
-
-function listNextGuestsToMove(node: string, hasFailed: (vmid: number) => boolean, context: RunContext): readonly GuestFacts[] {
-  const seen = context.getClusterState().guests;
-  const guests = seen.known ? seen.value : [];
-  const capacityGuests = listPendingMovesToFreeCapacity(node, guests, context.state(), hasFailed).map(({ guest }) => guest);
-  return limitToPrefetchBatch(
-    [...capacityGuests, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && needsEvacuation(guest)))],
-    context,
-  );
-}
-
-function limitToPrefetchBatch(guests: readonly GuestFacts[], context: RunContext): readonly GuestFacts[] {
-  return guests.filter(({ lock }) => lock === undefined).slice(0, 2 * context.runtime.config.limits.moves_at_once);
 }

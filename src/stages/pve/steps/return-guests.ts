@@ -1,85 +1,34 @@
 /** Moves guests back to their home node and starts those that were stopped. A guest that cannot return is reported and left where it is. */
-import { isAtIncomingMigrationLimit, countFreeMigrationSlots, type InFlightMove } from '../placement/concurrency.ts';
-import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
-import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
-import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type ReturnGuestsStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
-  hasGuestWithoutActiveMove,
   createGuestMoverState,
-  hasGuestWaitedTooLong,
-  canOperateOnGuest,
   moveGuests,
   addFailedMoveAttempt,
   guestMoverPollIntervalMs,
   getMigrationResultsByStep,
   type GuestMoverStrategy,
   type GuestMoverRoundResult,
-  type MoveDispatchResult,
   type FailedGuestOperation,
-  type MigrationStepState,
 } from '../migration/mover.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
-import { evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
-import { assessGuestRestart } from '../discovery/dependencies.ts';
-import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
+import { findUnsettledHaState } from '../discovery/ha-settled.ts';
 import { chooseActionAfterFailedGuestReturn, assertGuestsStartOnPatchedNode } from '../migration/return-failures.ts';
-import { isGuestUp } from '../discovery/live-guests.ts';
-import { prefetchDrainPreconditions } from './drain.ts';
 import {
-  findTimedOutShutdownStartMs,
-  findPendingShutdownStartMs,
-  checkGuestRestartedSinceShutdown,
   wasStrandedGuestReported,
   listGuestChangesToRevert,
-  detectHostRebootSinceMove,
   recordManuallyStoppedGuests,
-  checkGuestReturnComplete,
   warnAboutStrandedGuest,
-  mayInvolveGuestShutdown,
-  wasGuestRestartedByFailedMoveHome,
 } from '../migration/return-status.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveGuestMoves } from '../migration/guest-operation.ts';
-import { requestHaMoveHome, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
-import { describePendingHaContainerStart, getHaGuestLocations, getHaServicesBeforeMaintenance } from '../migration/ha-drain.ts';
-import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
-import { lacksSharedStorage, mayStartGuestYet } from '../migration/remaining-guests.ts';
-import { listReasonsGuestNoLongerFitsHome } from '../migration/reserved-capacity.ts';
-
-/**
- * How long to wait when a guest cannot move back to its home node. A node that has just rebooted may briefly be unreachable or still in
- * maintenance.
- */
-const blockedReturnTimeoutMs = 5 * 60_000;
-/** The whole cluster is observed again at this interval while a guest is blocked. */
-const stateRefreshIntervalMs = 30_000;
-/** How long to wait before retrying a failed move or start whose cause may be temporary. */
-const operationRetryDelayMs = 60_000;
-/**
- * How long a stopped guest waits for its shared storage to become available. After that we try to start it anyway, so that Proxmox VE
- * reports what is wrong.
- */
-const storageTimeoutMs = 5 * 60_000;
-
-interface ReturnState extends MigrationStepState<ReturnGuestsStep> {
-  /** These guests were still away in the last round. */
-  away: readonly AwayGuest[];
-  clusterObservedAtMs: number;
-  haProgress: HaSettleProgress;
-}
-
-interface AwayGuest {
-  readonly guest: GuestFacts;
-  readonly loan: TemporaryGuestChange;
-  /** The guest was asked to shut down but is still running. It is started again once it has stopped. */
-  readonly isShuttingDown?: true;
-}
+import { findGuestTemporaryChange, getActiveGuestMoves } from '../migration/guest-operation.ts';
+import { getHaGuestLocations, getHaServicesBeforeMaintenance } from '../migration/ha-drain.ts';
+import { findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
+import { type ReturnState, findNextNode, dispatchReturnMoves, operationRetryDelayMs } from './return-dispatch.ts';
 
 export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
   run: async (step, _remembered, context) => {
@@ -165,166 +114,6 @@ function finishIfNothingToReturn(
   return { done: true };
 }
 
-async function dispatchReturnMoves(
-  activeMoves: readonly GuestMove[],
-  mover: ReturnState,
-): Promise<{ readonly done: true } | MoveDispatchResult> {
-  const { step, context } = mover;
-  const observed = await refreshClusterState(context);
-  const { snapshot: cluster, guests } = observed;
-  const unsettled = findUnsettledHaState(step.node, cluster);
-  await recordStrandedHaGuests(step.node, observed, unsettled === undefined, context);
-  const away = await listGuestsStillAway(activeMoves, guests, mover);
-  const waiting = away.map(({ guest }) => guest);
-  if (unsettled === undefined)
-    getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
-  if (away.length === 0 && activeMoves.length === 0 && unsettled === undefined) {
-    const isOnline = getNodeOrThrow(cluster, step.node).online;
-    const seen = isOnline ? await describePendingHaContainerStart(step.node, observed, context, 'back') : undefined;
-    return seen === undefined ? { done: true } : { done: false, seen, waiting, hasIdleGuests: true, hasFreeSlot: true };
-  }
-  mover.pause ??= checkHaSettleTimeout(unsettled, mover);
-  const candidates = mover.pause === undefined ? away : await listStartableGuests(away, mover);
-  if (mover.pause !== undefined && candidates.length === 0 && activeMoves.length === 0) throw mover.pause;
-  if (context.stop.aborted) return { done: false, seen: 'asked to stop', waiting, hasIdleGuests: false, hasFreeSlot: false };
-  const { limits } = context.runtime.config;
-  const freeSlots = countFreeMigrationSlots(step.node, activeMoves, cluster, limits);
-  const waitsForStorage = ({ guest, loan: change }: AwayGuest) =>
-    (needsOnlyStart(change) || change.kind === 'ha-stopped') &&
-    lacksSharedStorage(guest, cluster) &&
-    !hasGuestWaitedTooLong(guest.vmid, storageTimeoutMs, mover);
-  const ready = candidates.filter(
-    (awayGuest) => awayGuest.isShuttingDown !== true && canOperateOnGuest(awayGuest.guest, mover) && !waitsForStorage(awayGuest),
-  );
-  const activeChanges = listGuestChangesToRevert(step, context).filter((change) => activeMoves.some(({ vmid }) => vmid === change.vmid));
-  const starting = new Set([...ready.map(({ loan: change }) => change), ...activeChanges].filter(needsOnlyStart).map(({ vmid }) => vmid));
-  const others = guests.filter(({ vmid }) => starting.has(vmid));
-  // The node's own guests go first, because the guests that made room for them only fit at home once they have left.
-  const due = [...ready]
-    .sort((a, b) => Number(a.loan.home !== step.node) - Number(b.loan.home !== step.node))
-    .filter(({ guest, loan: change }) => !needsOnlyStart(change) || mayStartGuestYet(guest, others, cluster));
-  const sent: InFlightMove[] = [];
-  for (const awayGuest of due) {
-    const { guest, loan: change } = awayGuest;
-    // The HA manager applies its own concurrency limit.
-    const isManaged = change.kind === 'ha-moved' || change.kind === 'ha-stopped';
-    const isTargetAtLimit =
-      guest.node !== change.home && isAtIncomingMigrationLimit(change.home, [...activeMoves, ...sent], cluster, limits);
-    if (!isManaged && (sent.length >= freeSlots || isTargetAtLimit)) continue;
-    if (!isManaged) sent.push({ from: guest.node, to: change.home });
-    await sendHome(awayGuest, cluster, mover);
-  }
-  const next = findNextNode(step, context);
-  if (next !== undefined && getActiveGuestMoves(context).length > 0) await prefetchDrainPreconditions(next, context);
-  await refreshStateIfBlocked(cluster, mover);
-  mover.away = away;
-  const titles = new Set([...waiting.map(formatGuestTitle), ...getActiveGuestMoves(context).map(({ title }) => title)]);
-  const seen = [
-    ...(titles.size === 0 ? [] : [`not back yet: ${[...titles].join(', ')}`]),
-    ...(unsettled === undefined ? [] : [unsettled.seen]),
-  ];
-  return {
-    done: false,
-    seen: seen.join('; '),
-    waiting,
-    hasIdleGuests: hasGuestWithoutActiveMove(waiting, context),
-    hasFreeSlot: sent.length < freeSlots,
-  };
-}
-
-/**
- * Journals the guests that are back or need nothing more.
- *
- * @returns The guests that still have to be moved or started, without those that were given up.
- */
-async function listGuestsStillAway(
-  activeMoves: readonly GuestMove[],
-  guests: readonly GuestFacts[],
-  mover: ReturnState,
-): Promise<readonly AwayGuest[]> {
-  const { step, context } = mover;
-  const away: AwayGuest[] = [];
-  for (const change of listGuestChangesToRevert(step, context)) {
-    const { vmid } = change;
-    const record = mover.records.get(vmid);
-    if (record.strandedReason !== undefined || activeMoves.some((move) => move.vmid === vmid)) continue;
-    const guest = guests.find((candidate) => candidate.vmid === vmid);
-    if (guest === undefined) {
-      await context.record({ type: 'loan.returned', loan: change, detail: 'the guest no longer exists', gone: true });
-      continue;
-    }
-    const shutdownStartMs = await findPendingShutdownStartMs(change, guest, context);
-    if (shutdownStartMs !== undefined) {
-      if (context.runtime.ports.clock.now() - shutdownStartMs < shutdownGracePeriodMs)
-        away.push({ guest, loan: change, isShuttingDown: true });
-      else await giveUpOnShutdown(change, guest, shutdownStartMs, mover);
-      continue;
-    }
-    const settled = record.isLost ? undefined : await checkGuestReturnComplete(change, guest, context);
-    if (settled !== undefined) {
-      await context.record({ type: 'loan.returned', loan: change, detail: settled });
-      continue;
-    }
-    // The grace period may only seem to be over because the clock has jumped, in which case the guest could still be shutting down.
-    const askedAtMs = findTimedOutShutdownStartMs(guest, change, context);
-    const hasFailedBefore = askedAtMs !== undefined || wasGuestRestartedByFailedMoveHome(guest, mover.beganAtMs, context);
-    const needsOperation =
-      !hasFailedBefore || !(await isGuestUp(guest, context)) || (await checkGuestRestartedSinceShutdown(change, guest, askedAtMs, context));
-    if (needsOperation) away.push({ guest, loan: findGuestTemporaryChange(vmid, context) ?? change });
-    else if (askedAtMs !== undefined) await giveUpOnShutdown(change, guest, askedAtMs, mover);
-    else record.strandedReason = 'it was already shut down once for a failed move back; not retrying, to avoid more downtime';
-  }
-  return away;
-}
-
-/** Stops waiting for a slow shutdown. The guest is reported, and a later attempt starts it if it has stopped by then. */
-async function giveUpOnShutdown(
-  change: TemporaryGuestChange,
-  { node }: GuestFacts,
-  askedAtMs: number,
-  { records, context }: ReturnState,
-): Promise<void> {
-  const moved = change.kind === 'guest-stopped' && node !== change.home ? { on: node } : {};
-  if (mayInvolveGuestShutdown(change) && change.askedAtMs === undefined)
-    await context.record({ type: 'loan.taken', loan: { ...change, ...moved, askedAtMs } });
-  records.get(change.vmid).strandedReason = 'it is still running after a shutdown request';
-}
-
-/**
- * Checks how long the HA manager has been moving its services back. The next node is not patched until they have settled.
- *
- * @returns A pause if the HA manager has timed out or will never finish.
- */
-function checkHaSettleTimeout(unsettled: UnsettledHaState | undefined, mover: ReturnState): PauseError | undefined {
-  const { config, ports } = mover.context.runtime;
-  const { maintenance, guest } = config.deadlines;
-  if (unsettled === undefined) return undefined;
-  const now = ports.clock.elapsed();
-  mover.haProgress = updateHaSettleProgress(unsettled, mover.haProgress, now);
-  if (!unsettled.isPermanent && now - mover.haProgress.sinceMs < minutesToMs(maintenance + guest)) return undefined;
-  return new PauseError('maintenance.deadline', {
-    what: `HA services have not settled since ${mover.step.node} left maintenance`,
-    seen: unsettled.seen,
-    next: unsettled.next,
-  });
-}
-
-/** Lists the stopped guests that can be started. They are started before the run pauses because of another guest. */
-async function listStartableGuests(away: readonly AwayGuest[], { records, context }: ReturnState): Promise<readonly AwayGuest[]> {
-  const down: AwayGuest[] = [];
-  const candidates = away.filter(
-    ({ guest, isShuttingDown }) => guest.lock === undefined && !records.get(guest.vmid).isLost && isShuttingDown !== true,
-  );
-  for (const awayGuest of candidates)
-    if (needsOnlyStart(awayGuest.loan) || (await getNextOfflineMovePhase(awayGuest.guest, context)) !== undefined) down.push(awayGuest);
-  return down;
-}
-
-/** Returns whether the guest was stopped, or went down with its node, without being moved. */
-function needsOnlyStart({ kind }: TemporaryGuestChange): boolean {
-  return kind === 'guest-stopped' || kind === 'guest-left';
-}
-
 /** The return is journaled at once, because the guest's cluster-wide status lags by up to ten seconds. */
 async function handleReturnSuccess({ vmid, how }: GuestMove, node: string, { records, context }: ReturnState): Promise<void> {
   const change = findGuestTemporaryChange(vmid, context);
@@ -357,70 +146,4 @@ async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: F
       next: `start it manually on ${from}, then: proxroll resume`,
     });
   record.homeStartFailure = `it failed to start there: ${why}`;
-}
-
-function findNextNode(step: ReturnGuestsStep, context: RunContext): string | undefined {
-  const { plan, nodesDone } = context.state();
-  return plan?.tracks.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
-}
-
-async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterState, mover: ReturnState): Promise<void> {
-  const { context } = mover;
-  const { home } = change;
-  if (change.kind === 'guest-stopped' || change.kind === 'guest-left') return startGuestOperation(guest, 'start', guest.node, context);
-  if (change.kind === 'ha-stopped') return restoreHaRequestedState(change, cluster, context);
-  if (change.kind === 'ha-moved') return requestHaMoveHome(guest, change, mover, cluster);
-  const { config } = context.runtime;
-  const phase = await getNextOfflineMovePhase(guest, context);
-  const reboot = phase === undefined && guest.node !== home ? await detectHostRebootSinceMove(guest, context) : undefined;
-  if (reboot === 'autostart-running') return;
-  const record = mover.records.get(guest.vmid);
-  const { homeStartFailure } = record;
-  const fallbackNode = homeStartFailure === undefined ? undefined : findOnlineFallbackNode(guest.vmid, guest.node, cluster, context);
-  if (homeStartFailure !== undefined && fallbackNode !== undefined) {
-    record.offlineMoveFailure = `${guest.node}: ${homeStartFailure}`;
-    return startGuestOperation(guest, 'offline-migration', fallbackNode, context);
-  }
-  if (phase === 'start' || reboot === 'autostart-over' || guest.node === home)
-    return startGuestOperation(guest, 'start', guest.node, context);
-  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
-  const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
-  const obstacles = [
-    ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['its guest policy does not allow migration']),
-    ...findMigrationObstacles(guest, home, cluster, options),
-    ...listReasonsGuestNoLongerFitsHome(guest, home, cluster, context),
-    ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),
-  ];
-  if (options.way === 'ha-manager') {
-    // Someone has added the guest to HA since it left, so the HA manager has to move it.
-    const { vmid, guest: kind, title } = change;
-    return context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title, home } });
-  }
-  if (obstacles.length === 0 && options.way !== undefined) {
-    record.blockedSinceMs = undefined;
-    const operation = phase === 'move' ? 'offline-migration' : getFirstGuestOperation(options.way, guest);
-    return startGuestOperation(guest, operation, operation === 'halt' ? guest.node : home, context);
-  }
-  // A stopped guest that cannot move home is started where it is.
-  if (phase === 'move') {
-    record.offlineMoveFailure = `${home}: ${obstacles.join('; ')}`;
-    return startGuestOperation(guest, 'start', guest.node, context);
-  }
-  if (hasGuestWaitedTooLong(guest.vmid, blockedReturnTimeoutMs, mover)) record.strandedReason = `${home}: ${obstacles.join('; ')}`;
-}
-
-/**
- * Refreshes the cluster state periodically while a guest cannot move home. Guests whose home node is offline are ignored, because a refresh
- * could not help them.
- */
-async function refreshStateIfBlocked(cluster: ClusterState, mover: ReturnState): Promise<void> {
-  const { step, context } = mover;
-  const now = context.runtime.ports.clock.elapsed();
-  const isOnline = (name: string) => cluster.nodes.some((node) => node.name === name && node.online);
-  const isAnyBlocked = listGuestChangesToRevert(step, context).some(
-    ({ vmid, home }) => mover.records.get(vmid).blockedSinceMs !== undefined && isOnline(home),
-  );
-  if (!isAnyBlocked || now - mover.clusterObservedAtMs < stateRefreshIntervalMs) return;
-  mover.clusterObservedAtMs = now;
-  await context.refreshClusterState();
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JournalEntry } from '../../../../src/model/run/event.ts';
-import { replayJournalEntries, type RunState } from '../../../../src/engine/journal/run-state.ts';
+import type { RunState } from '../../../../src/engine/journal/run-state.ts';
+import { replayJournalEntries } from '../../../../src/engine/journal/run-state-reducer.ts';
 import { estimateNodeTurnDurations } from '../../../../src/stages/pve/rollout/time-budget.ts';
 import { presetWorlds } from '../../../../sim/world/presets.ts';
 import { simulateRunForReport } from '../../../report/simulated-run.ts';

@@ -1,0 +1,28 @@
+/** Describes what the CLI actions need from the process that hosts them. */
+import type { GlobalCliOptions } from '../interfaces.ts';
+import type { RunListener } from '../../notifications/run-listener.ts';
+
+export interface CliActionDependencies {
+  /** Removes every known secret from a text before it is saved in a report. */
+  readonly redact: (text: string) => string;
+  readonly globals: GlobalCliOptions;
+  /**
+   * Returns a signal that aborts on SIGTERM. After this call, SIGTERM no longer ends the process, so the caller must watch the signal and
+   * shut down by itself.
+   */
+  readonly getStopSignal: () => AbortSignal;
+  /**
+   * Who started this process: a user name, or the timer. Undefined in the systemd service if a command such as `proxroll run` started it.
+   */
+  readonly caller?: string;
+  readonly setServiceStatus: (text: string) => void;
+  /** Logs a problem that does not change the outcome of the command. */
+  readonly warn: (text: string) => void;
+  readonly listener: RunListener;
+  /** Returns the path of the written file, or `undefined` if its folder does not exist. */
+  readonly writeTextfile: (text: string) => Promise<string | undefined>;
+  readonly serveMetrics: (
+    address: string,
+    text: () => Promise<string>,
+  ) => Promise<{ readonly address: string; readonly close: () => Promise<void> }>;
+}

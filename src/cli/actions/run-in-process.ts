@@ -1,0 +1,59 @@
+/** Executes a run in this process, and passes its events and outcome to the listeners. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isEmptyPlan } from '../../model/plan/plan.ts';
+import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { localLockHolder, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
+import type { RunCommandOutcome, StartRunOptions } from '../interfaces.ts';
+import { writeReportFiles } from './report-files.ts';
+import type { CliActionDependencies } from './action-dependencies.ts';
+
+export async function executeRunInProcess(
+  runtime: Runtime,
+  options: StartRunOptions,
+  {
+    stop,
+    by,
+    listener,
+    redact,
+    warn,
+  }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & { readonly stop: AbortSignal; readonly by?: string },
+): Promise<RunCommandOutcome> {
+  const outcome = await startOrResumeRun(
+    { ...runtime, flushNotifications: () => listener.waitForPending() },
+    {
+      only: options.nodes,
+      trigger: options.trigger,
+      ...omitUndefined({ by, onWait: options.onWait }),
+      stop,
+      onEvent: (entry, state) => {
+        options.onEvent(entry, state);
+        listener.onEvent(entry, state);
+      },
+      onFindings: (findings, clusterState) => {
+        listener.onClusterState(clusterState);
+        options.onFindings(findings);
+      },
+      onClusterState: (clusterState) => listener.onClusterState(clusterState),
+    },
+  ).catch(async (error: unknown) => {
+    await deleteUnusedRunRequest(runtime.ports.store, warn);
+    listener.onError(error);
+    await listener.flush(stop.aborted);
+    throw error;
+  });
+  if (outcome.kind === 'needs-operator') listener.onOperatorNeeded(outcome.state);
+  else listener.onEnd(outcome);
+  // The saved request is kept as long as its run is, or may be, unfinished.
+  const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
+  if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
+  // If another local process holds the lock, the request belongs to that process.
+  if (outcome.kind === 'busy' && outcome.holder !== localLockHolder) await deleteUnusedRunRequest(runtime.ports.store, warn);
+  if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
+    const written = await writeReportFiles(runtime.ports.store, outcome.state.run, redact);
+    options.onReport?.(written);
+  }
+  if (outcome.kind === 'finished' && outcome.state.plan !== undefined && isEmptyPlan(outcome.state.plan))
+    return { kind: 'nothing-to-do', findings: [], plan: outcome.state.plan };
+  return outcome;
+}

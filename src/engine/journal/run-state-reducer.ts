@@ -1,0 +1,246 @@
+/** Computes the state of a run by replaying its journal, one entry at a time. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import {
+  getBootedKernel,
+  getGuestStayReason,
+  wasNodeSkippedAfterFailedDrain,
+  type JournalEntry,
+  type StepRecoveryData,
+  type RunEvent,
+} from '../../model/run/event.ts';
+import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import type { Step, StepId } from '../../model/plan/step.ts';
+import type { RunState, StepState, ReturnedGuest, GuestMove, FinishedMachineTurn, StepStateBase } from './run-state.ts';
+
+/**
+ * Computes a run's state from its entries, or returns `undefined` if there are none.
+ *
+ * @throws Error if the entries contradict each other.
+ */
+export function replayJournalEntries(entries: readonly JournalEntry[]): RunState | undefined {
+  const reduce = createJournalReducer();
+  let state: RunState | undefined;
+  for (const entry of entries) state = reduce(entry);
+  return state;
+}
+
+/** Returns the state after one more entry, without modifying the previous state. */
+export function applyJournalEntry(state: RunState | undefined, entry: JournalEntry): RunState {
+  return createJournalReducer(state)(entry);
+}
+
+/** `reduceEvent` modifies these collections in place, for speed. */
+interface MutableCollections {
+  readonly steps: Map<StepId, StepState>;
+  readonly failedWith: Map<StepId, StepRecoveryData>;
+  readonly loanedAtMs: Record<string, number>;
+  readonly returned: ReturnedGuest[];
+  readonly guests: GuestMove[];
+  readonly nodesDone: FinishedMachineTurn[];
+}
+
+/**
+ * Creates a function that applies entries one by one without copying every collection each time. A state that it returns is valid only
+ * until the next call. The `before` state is not modified.
+ */
+export function createJournalReducer(before?: RunState): (entry: JournalEntry) => RunState {
+  const collections: MutableCollections = {
+    steps: new Map(before?.steps),
+    failedWith: new Map(before?.failedWith),
+    loanedAtMs: { ...before?.loanedAtMs },
+    returned: [...(before?.returned ?? [])],
+    guests: [...(before?.guests ?? [])],
+    nodesDone: [...(before?.nodesDone ?? [])],
+  };
+  let state: (RunState & MutableCollections) | undefined = before && { ...before, ...collections };
+  return ({ event, at, seq }) => {
+    if (event.type === 'run.began') {
+      if (state !== undefined) throw new Error(`journal entry ${seq}: the run begins twice`);
+      const { type, findings = [], ...began } = event;
+      return (state = {
+        ...began,
+        ...collections,
+        findings,
+        beganAtMs: at,
+        lastAtMs: at,
+        phase: 'running',
+        pauses: [],
+        waves: [],
+        loans: [],
+        warnings: [],
+        resumes: 0,
+        acceptedKernelErrors: [],
+        acceptedDown: [],
+        baselines: [],
+      });
+    }
+    if (state === undefined) throw new Error(`journal entry ${seq}: the run has not begun`);
+    return (state = { ...state, lastAtMs: at, ...reduceEvent(state, event, at) });
+  };
+}
+
+/** This is the only place that defines how an event changes the state of a run. */
+function reduceEvent(
+  state: RunState & MutableCollections,
+  event: Exclude<RunEvent, { type: 'run.began' }>,
+  at: number,
+): Omit<Partial<RunState>, keyof MutableCollections> {
+  const { steps, failedWith, guests, paused, pauses } = state;
+  switch (event.type) {
+    case 'run.resumed': {
+      const { type, by, ...resumed } = event;
+      for (const [id, stepState] of steps) if (stepState.status === 'in-flight') steps.set(id, withFirstStartTime(stepState));
+      // Resuming a paused run means that the user accepts its problems. An interrupted run resumes automatically, so it accepts nothing.
+      const accepted = state.phase === 'paused' ? paused : undefined;
+      return {
+        ...resumed,
+        phase: 'running',
+        resumes: state.resumes + 1,
+        resumedAtMs: at,
+        pauses: closeOpenPauses(state, at),
+        ...(accepted?.code === 'window.closed' ? { waitedForWindow: true } : {}),
+        acceptedKernelErrors: [...state.acceptedKernelErrors, ...(accepted?.kernelErrors ?? [])],
+        acceptedDown: [...state.acceptedDown, ...(accepted?.guestsDown ?? [])],
+      };
+    }
+    case 'steps.planned': {
+      const { type, ...wave } = event;
+      const planned = wave.steps.map((step) => toWaitingStep(step, steps.get(step.id)));
+      // Once undo steps are planned for a machine, its other unfinished steps are dropped.
+      const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(steps, wave.wave.slice('undo:'.length)) : [];
+      for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
+      for (const stepState of planned) steps.set(stepState.step.id, stepState);
+      return { waves: [...state.waves.filter((other) => other.wave !== wave.wave), wave] };
+    }
+    case 'plan.made':
+      return { plan: event.plan, ...omitUndefined({ findings: event.findings }) };
+    case 'step.started': {
+      const old = getPlannedStep(steps, event.step);
+      steps.set(event.step, { status: 'in-flight', ...toStepStateBase(old), startedAtMs: at, remembered: event.remembered });
+      return {};
+    }
+    case 'step.done': {
+      const { type, step, ...done } = event;
+      const old = getPlannedStep(steps, step);
+      const { startedAtMs, remembered } = old.status === 'in-flight' ? old : { startedAtMs: at, remembered: {} };
+      const kernel = omitUndefined({ kernel: getBootedKernel(event) });
+      steps.set(step, { status: 'done', ...toStepStateBase(old), startedAtMs, endedAtMs: at, remembered, ...done, ...kernel });
+      return {};
+    }
+    case 'step.retried':
+      return {};
+    case 'guest.stays': {
+      const { begun, down, mayStop } = event;
+      endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop }) });
+      return {};
+    }
+    case 'loan.taken':
+      state.loanedAtMs[getTemporaryChangeId(event.loan)] = at;
+      return { loans: [...withoutChange(state.loans, event.loan), event.loan] };
+    case 'loan.returned':
+      if ('vmid' in event.loan) state.returned.push({ loan: event.loan, atMs: at });
+      return { loans: withoutChange(state.loans, event.loan) };
+    case 'guests.probed':
+      return { baselines: [...state.baselines, { turn: event.turn, guests: event.guests }] };
+    case 'guest.leaving': {
+      const { type, ...leaving } = event;
+      const attempt = (guests[findPreviousMoveIndex(guests.length, leaving.vmid, guests)]?.attempt ?? 0) + 1;
+      guests.push({ ...leaving, startedAtMs: at, attempt, end: 'under-way' });
+      return {};
+    }
+    case 'guest.arrived':
+      endGuestMoves(event.vmid, state, at, { end: 'arrived', to: event.on }, event.tookMs);
+      return {};
+    case 'node.done': {
+      const { type, ...done } = event;
+      state.nodesDone.push({ ...done, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
+      removeUnfinishedSteps(steps, event.node);
+      return {};
+    }
+    case 'warned': {
+      const { type, takesBack, ...warning } = event;
+      if (takesBack !== undefined)
+        return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
+      return { warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestStayReason(event) }) }] };
+    }
+    case 'run.paused': {
+      const { type, ...reason } = event;
+      return {
+        phase: 'paused',
+        pauses: state.phase === 'paused' ? pauses : [...pauses, { startedAtMs: at }],
+        paused: { ...reason, atMs: at },
+      };
+    }
+    case 'run.finished':
+      return {
+        phase: 'finished',
+        pauses: closeOpenPauses(state, at),
+        ...omitUndefined({ after: event.after, unhealthy: event.unhealthy }),
+      };
+    case 'run.abandoned':
+      return { phase: 'abandoned', pauses: closeOpenPauses(state, at), ...omitUndefined({ refused: event.refused }) };
+    default:
+      throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);
+  }
+}
+
+/** Removes a machine's unfinished steps and returns them. */
+function removeUnfinishedSteps(steps: Map<StepId, StepState>, machine: string): readonly StepState[] {
+  const unfinished = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
+  for (const { step } of unfinished) steps.delete(step.id);
+  return unfinished;
+}
+
+function closeOpenPauses({ pauses }: RunState, at: number): RunState['pauses'] {
+  return pauses.map((pause) => (pause.endedAtMs === undefined ? { ...pause, endedAtMs: at } : pause));
+}
+
+function toWaitingStep(step: Step, old: StepState | undefined): StepState {
+  return { ...(old === undefined ? {} : toStepStateBase(withFirstStartTime(old))), status: 'waiting', step };
+}
+
+function withFirstStartTime<S extends StepState>(stepState: S): S {
+  return stepState.status === 'waiting' || stepState.firstAtMs !== undefined
+    ? stepState
+    : { ...stepState, firstAtMs: stepState.startedAtMs };
+}
+
+function toStepStateBase({ step, firstAtMs }: StepState): StepStateBase {
+  return { step, ...omitUndefined({ firstAtMs }) };
+}
+
+/**
+ * Marks the guest's running moves as ended.
+ *
+ * @param tookMs - The measured duration. It defaults to the time between the journal entries.
+ */
+function endGuestMoves(
+  vmid: number,
+  { guests, resumedAtMs = 0 }: RunState & MutableCollections,
+  at: number,
+  end: Partial<GuestMove>,
+  tookMs?: number,
+) {
+  let index = findPreviousMoveIndex(guests.length, vmid, guests);
+  for (let move = guests[index]; move?.end === 'under-way'; move = guests[index]) {
+    const measured = resumedAtMs <= move.startedAtMs ? { tookMs: tookMs ?? at - move.startedAtMs } : {};
+    guests[index] = { ...move, ...end, endedAtMs: at, ...measured };
+    index = findPreviousMoveIndex(index, vmid, guests);
+  }
+}
+
+function findPreviousMoveIndex(end: number, vmid: number, guests: RunState['guests']): number {
+  let index = end - 1;
+  while (index >= 0 && guests[index]?.vmid !== vmid) index--;
+  return index;
+}
+
+function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
+  const step = steps.get(id);
+  if (step === undefined) throw new Error(`the journal names step ${id}, which was never planned`);
+  return step;
+}
+
+function withoutChange(changes: readonly TemporaryChange[], change: TemporaryChange): readonly TemporaryChange[] {
+  return changes.filter((other) => getTemporaryChangeId(other) !== getTemporaryChangeId(change));
+}

@@ -1,0 +1,157 @@
+/** Verifies that an upgrade has installed the planned packages and left dpkg in a clean state. */
+import { heldPackagesQuery } from '../../clients/apt/apt-get.ts';
+import {
+  wasDpkgBusyDuringAudit,
+  listPackagesInDpkgAudit,
+  formatDpkgAudit,
+  dpkgAuditQuery,
+  installedPackagesQuery,
+  unmergedConffilesQuery,
+  formatDpkgRepairCommands,
+  listHalfInstalledPackages,
+  type InstalledVersions,
+} from '../../clients/apt/dpkg.ts';
+import { bootIdQuery } from '../../clients/linux/host.ts';
+import { runQuery, runQueries } from '../../clients/core/query.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { stripArchitecture, isPackageChangePending, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import type { UpgradeStep } from '../../model/plan/step.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
+import { mayRepairDpkg } from './dpkg-repair.ts';
+import { buildPackageLockWaitResult } from './systemd-job.ts';
+
+/**
+ * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
+ * dpkg is never repaired automatically.
+ */
+export interface BeforeUpgrade {
+  readonly [key: string]: string | boolean | readonly string[];
+  /**
+   * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again. Old journals lack
+   * this field.
+   */
+  readonly bootId?: string;
+  /** Whether dpkg was healthy before the upgrade. If so, any unfinished packages were caused by this upgrade. */
+  readonly whole: boolean;
+  readonly keptConffiles: readonly string[];
+}
+
+export type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
+
+export function formatInterruptionAdvice(node: string): string {
+  return `find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
+}
+
+/** The upgrade is done if no package is unfinished and every package has at least its planned version. */
+export async function verifyUpgrade(
+  step: UpgradeTarget,
+  remembered: BeforeUpgrade,
+  context: RunContext,
+  unit: 'absent' | 'repaired' | 'succeeded',
+): Promise<StepProbeResult> {
+  const { node, set } = step;
+  const { audit, installed, kept } = await runQueries(getHostShell(context, node), {
+    audit: dpkgAuditQuery,
+    installed: installedPackagesQuery,
+    kept: unmergedConffilesQuery,
+  });
+  if (!audit.known) return { yes: false, seen: audit.why };
+  if (!installed.known) return { yes: false, seen: installed.why };
+  if (wasDpkgBusyDuringAudit(audit.value))
+    return buildPackageLockWaitResult(
+      'dpkg',
+      node,
+      `another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
+    );
+  const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
+  if (audit.value === '' && missing.length === 0) {
+    await warnAboutKeptConffiles(node, remembered, kept, context);
+    return { yes: true, detail: pluralize(set.changes.length, 'package') };
+  }
+  const seen = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
+  if (unit !== 'succeeded' && audit.value === '')
+    assertNotRebooted(
+      node,
+      remembered.bootId,
+      await runQuery(getHostShell(context, node), bootIdQuery),
+      `${missing.length} of ${pluralize(set.changes.length, 'package')} not installed`,
+    );
+  if (unit !== 'succeeded' && audit.value !== '' && mayRepairDpkg(step, remembered, audit.value, context.runtime.config.repair_dpkg)) {
+    const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
+    return {
+      yes: false,
+      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
+      next: formatInterruptionAdvice(node),
+      again: true,
+    };
+  }
+  // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
+  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
+  const held = await listHeldPackages(missing, node, context);
+  throw new PauseError('upgrade.incomplete', {
+    what:
+      unit !== 'succeeded'
+        ? `the upgrade of ${node} was interrupted`
+        : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
+    seen,
+    next: (retry) =>
+      `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: ${retry}`,
+  });
+}
+
+export function isApplied({ changes, removals }: PackageSet, installed: InstalledVersions): boolean {
+  return (
+    !changes.some((change) => isPackageChangePending(change, installed)) &&
+    removals.every((name) => installed[stripArchitecture(name)] === undefined)
+  );
+}
+
+function formatMissingPackages(missing: readonly PackageChange[], installed: InstalledVersions): string {
+  const listed = missing
+    .slice(0, 3)
+    .map(({ name, to }) => `${name} is ${installed[stripArchitecture(name)] ?? 'not installed'}, not ${to}`)
+    .join('; ');
+  return missing.length > 3 ? `${listed}; and ${missing.length - 3} more` : listed;
+}
+
+/** Warns about modified configuration files that dpkg kept although the package ships a new version. */
+async function warnAboutKeptConffiles(
+  node: string,
+  { keptConffiles }: BeforeUpgrade,
+  now: QueryResult<readonly string[]>,
+  context: RunContext,
+): Promise<void> {
+  if (!now.known) return;
+  const before = Array.isArray(keptConffiles) ? keptConffiles : now.value;
+  const files = now.value.filter((file) => !before.includes(file)).map((file) => file.replace(/ [\d.]+$/, ''));
+  if (files.length === 0) return;
+  await context.record({
+    type: 'warned',
+    subject: node,
+    what: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
+    next: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
+  });
+}
+
+/**
+ * A reboot invalidates the drain, because stopped guests start with the node, some of them after a delay.
+ *
+ * @throws PauseError if the node has rebooted.
+ */
+export function assertNotRebooted(node: string, expectedBootId: string | undefined, bootId: string, missing: string): void {
+  if (expectedBootId === undefined || bootId === expectedBootId) return;
+  throw new PauseError('upgrade.incomplete', {
+    what: `${node} rebooted before its upgrade finished`,
+    seen: `its boot ID has changed; ${missing}`,
+    next: (retry) =>
+      `find out why ${node} went down, then: ${retry}; guests that started at boot are evacuated again before the upgrade continues`,
+  });
+}
+
+async function listHeldPackages(missing: readonly PackageChange[], node: string, context: RunContext): Promise<readonly string[]> {
+  const { holds } = await runQueries(getHostShell(context, node), { holds: heldPackagesQuery });
+  return holds.known ? missing.map((change) => stripArchitecture(change.name)).filter((name) => holds.value.includes(name)) : [];
+}

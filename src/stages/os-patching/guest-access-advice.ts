@@ -1,0 +1,26 @@
+/** Suggests how to give proxroll access to a guest in which it cannot run commands. */
+import type { GuestFacts } from '../../model/guests/guest.ts';
+import { ShellError, type Host } from '../../ports/shell.ts';
+
+export function suggestGuestAccessFix(
+  guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
+  { message }: Pick<ShellError, 'message'>,
+): string | undefined {
+  if (guest === undefined) return undefined;
+  const { vmid, node } = guest;
+  if (/No QEMU guest agent configured/.test(message))
+    return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
+  if (/guest agent is not running/.test(message)) return 'in the VM: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
+  // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
+  if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; enabling guest-exec is not enough if SELinux is enforcing`;
+  return undefined;
+}
+
+export const noSystemdFix = 'if it is an application container, recreate it from a newer image; otherwise patch it by hand';
+
+export const useSshFix = 'add an SSH login for it to the configuration: ssh: USER@ADDRESS';
+
+/** SELinux lets the guest agent run neither dnf nor rpm. Source: the domain `virt_qemu_ga_t` in virt.te of fedora-selinux. */
+export function isBlockedBySelinux({ through, ssh }: Host, why: string): boolean {
+  return through?.kind === 'qemu' && ssh === undefined && /permission denied/i.test(why);
+}
