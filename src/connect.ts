@@ -41,7 +41,11 @@ interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly keyFolder: string;
 }
 
-/** @throws CommandRefusedError if this machine is not a supported Proxmox VE node. */
+/**
+ * Creates the runtime that a command uses to access the cluster.
+ *
+ * @throws CommandRefusedError if this machine is not a supported Proxmox VE node.
+ */
 export async function connect(
   globals: GlobalCliOptions,
   config: Config,
@@ -71,8 +75,8 @@ export async function connect(
     clock,
     onCommand: createCommandLogger(log),
   });
-  // Commands that only need saved runs skip the Proxmox VE check if runs exist here. This machine is then a node, even if its tools are
-  // broken in the middle of an upgrade.
+  // A command that only reads saved runs skips the Proxmox VE check if such runs exist. They prove that this machine is a node, even if an
+  // unfinished upgrade has broken its Proxmox tools.
   if (scope === 'cluster' || !existsSync(`${stateFolder}/runs`))
     await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
   const stop = new AbortController();
@@ -114,7 +118,7 @@ export async function connect(
   });
 }
 
-/** Creates the listeners for metrics and notifications. Each is imported only if it is in use. */
+/** Creates the event listeners for metrics and notifications. Each listener's module is imported only if the feature is enabled. */
 async function createRunListener(runtime: Runtime, loaded: NotificationReceiverSet, log: Logger): Promise<RunListener> {
   const { clock, store } = runtime.ports;
   const listeners: RunListener[] = [];

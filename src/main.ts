@@ -33,7 +33,7 @@ const maxNamedFileBytes = 64 * 1024 ** 2;
 const clock = createSystemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
 
-/** All output passes through this function, because an external tool or server may echo a secret. */
+/** Removes secrets from a text. All output passes through this function, because an external tool or server may echo a secret. */
 let redactSecrets = (text: string): string => text;
 
 /** Records the first error in writing to stdout or stderr. Such an error does not stop a run, whose journal is on disk anyway. */
@@ -55,7 +55,8 @@ const environment: CliEnvironment = {
   },
   readConfig: async ({ configFile }) => {
     const loaded = await loadConfigFile(configFile, readTextFile);
-    // For now, only secrets written in the configuration itself are redacted. `loadReceivers` adds those that are read from elsewhere.
+    // At this point, only secrets written directly in the configuration are known. `loadReceivers` later adds the secrets from other
+    // sources.
     redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
     return loaded;
   },

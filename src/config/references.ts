@@ -45,7 +45,7 @@ function normalizeName(name: string): string {
     .replaceAll(/[\s_-]+/g, '');
 }
 
-/** Returns a message if the text cannot be the name of a machine or node, or `undefined` if it can. */
+/** Returns an error message if the text is not a valid machine or node name, and `undefined` otherwise. */
 export function explainInvalidMachineName(reference: string): string | undefined {
   if (/^(all|any|every(where|thing|one|body)?|\*)$/i.test(reference)) return 'must name each machine: [pve1, nas, 110]';
   if (/^[a-z0-9][a-z0-9_-]*$/i.test(reference)) return undefined;
@@ -97,7 +97,7 @@ interface ReferenceProblem {
   readonly what: string;
 }
 
-/** Finds references to nodes and guests that do not exist, or that have a different name. */
+/** Finds references to nodes and guests that do not exist, and to guests whose actual name differs from the configured one. */
 export function findBrokenConfigReferences(config: Config, { nodes, guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
   const machines = listConfiguredMachines(config).map(([name]) => name);
   return listNodeAndGuestReferences(config).flatMap(({ path, to, name }) => {

@@ -10,7 +10,7 @@ export interface ConfigKeyInfo {
   readonly description: string;
   /** The type is described in words, such as `whole number, 1 to 100`. It is empty for a group. */
   readonly type: string;
-  /** A group has no default value. */
+  /** The key's default value. It is undefined for a group of keys. */
   readonly defaultValue?: unknown;
   readonly group: boolean;
 }

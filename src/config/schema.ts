@@ -20,7 +20,7 @@ import {
   vmidKeySchema,
 } from './sections/value-schemas.ts';
 
-/** A node's full host name is accepted as well, and is cut to its short name. */
+/** Accepts a node name. A fully qualified host name is shortened to the part before the first dot. */
 const nodeNameSchema = z
   .string()
   .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node')
@@ -376,7 +376,7 @@ const keysSchema = z.strictObject({
     ),
 });
 
-/** These checks involve more than one key. */
+/** Adds the validation rules that involve more than one configuration key. */
 const crossCheckedSchema = keysSchema.superRefine((config, context) => {
   const { upgrade, upgrade_also, reboot } = config;
   for (const { path, to } of listNodeAndGuestReferences(resolveMachineReferences(config))) {

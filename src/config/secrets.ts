@@ -81,7 +81,11 @@ class SecretReader {
     private readonly access: SecretSourceAccess,
   ) {}
 
-  /** @param value The value that was built from the secrets. It is dropped if one of them is missing. */
+  /**
+   * Returns the value together with the secrets and problems that were collected for it.
+   *
+   * @param value The value that was built from the secrets. It is omitted from the result if any secret is missing.
+   */
   result<T>(value: T | undefined) {
     return { key: this.path.join('.'), value: this.#isIncomplete ? undefined : value, secrets: this.secrets, problems: this.#problems };
   }
@@ -170,7 +174,7 @@ async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader
   return reader.result<AuthorizationHeaderCredentials>({ ...omitUndefined({ authorization }), ...trustOption });
 }
 
-/** Finds parts of a webhook's settings that look like secrets, although they are written in the configuration itself. */
+/** Finds strings that look like secrets but are written directly in a webhook's configuration, so that they can be redacted. */
 export function findInlineSecrets(config: Pick<Config, 'receivers'>): readonly string[] {
   return Object.values(config.receivers).flatMap((receiver) => {
     if (receiver.kind !== 'webhook') return [];

@@ -1,6 +1,6 @@
 /**
- * Tracks the position of each setting in the configuration file. This module avoids importing the schema, which takes megabytes of
- * memory.
+ * Tracks the position of each setting in the configuration file. This module does not import the zod schema, because loading the schema
+ * takes megabytes of memory.
  */
 import type { TextPosition } from './parsing/yaml-file.ts';
 
@@ -35,7 +35,7 @@ export function formatConfigKeyWithLocation(config: WithConfigSource, path: read
   return source === undefined ? path.join('.') : `${path.join('.')} (${source.file}:${source.findKeyPosition(path).line})`;
 }
 
-/** A key also counts as set if the file gives it its default value. */
+/** Returns true if the key appears in the configuration file, even if its value there equals the default. */
 export function isSetInConfigFile(config: WithConfigSource, path: readonly string[]): boolean {
   return config[configSourceKey]?.hasKey(path) === true;
 }

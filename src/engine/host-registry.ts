@@ -12,7 +12,9 @@ export class HostRegistry {
     for (const node of cluster.nodes) if (node.address !== undefined) this.#addresses.set(node.name, node.address);
   }
 
-  /** Registers how to reach a machine that is not a node: a guest through its current node, and any other machine over SSH. */
+  /**
+   * Registers how to connect to a machine that is not a cluster node. Guests are reached through their node, and other machines over SSH.
+   */
   registerMachine(name: string, access: Pick<Host, 'through' | 'ssh'>): void {
     this.#others.set(name, { name, own: false, ...access });
   }

@@ -11,7 +11,7 @@ export function createPerRunState<T>(create: () => T): (context: Pick<RunContext
   };
 }
 
-/** A cached result expires after this time, which is just long enough to write a journal entry and run one query on the local node. */
+/** The maximum age of a cached query result. It is just long enough to write a journal entry and run one query on the local node. */
 export const maxStepCacheAgeMs = 100;
 
 /** Caches a result that was read just before a step was journaled, so that the step's first attempt can reuse it. */
@@ -23,7 +23,10 @@ export class SingleUseStepCache<T> {
     return answer;
   }
 
-  /** A cached result is used only once, because a retry needs fresh data. */
+  /**
+   * Returns and removes the cached result, or runs the query if there is none. A result is used only once, because a retry needs fresh
+   * data.
+   */
   async takeOrQuery(step: string, context: RunContext, query: () => Promise<T>): Promise<T> {
     const cache = this.#kept.get(context);
     this.#kept.delete(context);

@@ -12,7 +12,7 @@ import { readControlRequest, type ControlRequest } from './lifecycle/control-req
 import type { Runtime } from './runtime.ts';
 import type { RemoteWorkWatches } from './steps/waiting.ts';
 
-/** Each process that executes a run creates one context. */
+/** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext {
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
@@ -27,14 +27,14 @@ export interface RunContext {
   readonly readControlRequest: () => Promise<Exclude<ControlRequest, 'cancel'> | 'nothing'>;
   readonly getClusterState: () => ClusterState;
   /**
-   * Returns the age of the cached cluster state, counted from the start of its discovery, which can take a minute if a host is unreachable.
-   * The age is infinite once the run has moved guests.
+   * Returns the age of the cached cluster state. The age is counted from when reading began, because reading can take a minute if a host is
+   * unreachable. Returns infinity if the run has moved guests since then.
    */
   readonly getClusterStateAgeMs: () => number;
   readonly refreshClusterState: () => Promise<ClusterState>;
   /**
-   * Starts the next discovery early, while the end of a step is being journaled. The result is used only if the run starts nothing else in
-   * between.
+   * Starts reading the cluster state in the background while the end of a step is written to the journal. The result is discarded if the
+   * run starts another action before using it.
    */
   readonly prefetchClusterState: () => void;
 }
@@ -97,7 +97,10 @@ export function createRunContext(
   };
 }
 
-/** Migrations by the HA manager have no events of their own, so the end of a drain also counts as a move. */
+/**
+ * Returns true if the event may mean that a guest has moved. This includes the end of a drain, because migrations by the HA manager produce
+ * no journal events.
+ */
 function indicatesGuestMove(event: RunEvent, { steps }: RunState): boolean {
   if (event.type === 'guest.leaving' || event.type === 'guest.arrived') return true;
   return event.type === 'step.done' && steps.get(event.step)?.step.kind === 'drain';

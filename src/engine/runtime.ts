@@ -17,7 +17,7 @@ import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext } from './run-context.ts';
 import type { NodeStepHandlers, MachineStepHandler } from './steps/step-handler.ts';
 
-/** Bundles the ports, configuration and stages. It is created once, by `main.ts` or by the simulator. */
+/** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
   readonly ports: Ports;
   readonly config: Config;
@@ -35,8 +35,9 @@ export interface Runtime {
   readonly onBug?: (machine: string, error: unknown) => void;
   readonly version: string;
   /**
-   * Returns the curl configuration with which a peer sends an alert if the node that runs proxroll is not back after `waitedMs`, or
-   * `undefined` if there is nothing to send. The result contains secrets. The function is missing if no receivers are configured.
+   * Builds a curl configuration that lets another node (`peer`) send an alert if the node that runs proxroll is not back from its reboot
+   * after `waitedMs`. The result contains secrets, and is `undefined` if there is nothing to send. This function is absent if no
+   * notification receivers are configured.
    */
   readonly buildRebootAlert?: (state: RunState, peer: string, waitedMs: number) => string | undefined;
 }
@@ -60,7 +61,7 @@ export function restrictToStages(runtime: Runtime, names: readonly string[]): Ru
   return { ...runtime, stages: selection, onlyStages: names };
 }
 
-/** The node stage cannot be removed, because it discovers the cluster. It is disabled by excluding all nodes instead. */
+/** Disables the node stage by excluding every node. The stage itself has to stay, because it also reads the cluster state. */
 function excludeAllNodes(nodes: NodeStage): NodeStage {
   const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
     ...config,
@@ -79,9 +80,9 @@ function excludeAllNodes(nodes: NodeStage): NodeStage {
   };
 }
 
-/** Each folder of `stages/` has one stage; `stages/index.ts` lists them in their order. */
+/** The stages of a run: first the cluster nodes, then the other kinds of machines. `stages/index.ts` defines their order. */
 export interface Stages {
-  /** Every run needs this stage, because it discovers the cluster that the run locks. */
+  /** The stage that patches the cluster nodes. Every run needs it, because it also reads the cluster state. */
   readonly nodes: NodeStage;
   readonly later: readonly MachineStage[];
 }
@@ -90,7 +91,7 @@ export interface MachineStage {
   /** A single word that appears in the stage's step ids and as its heading in the plan. */
   readonly name: string;
   readonly steps: Readonly<Record<string, MachineStepHandler>>;
-  /** Returns how to refresh the data that the plan is based on, such as package lists. A machine whose refresh fails is skipped. */
+  /** Lists the commands that refresh the machines' package lists before planning. A machine whose refresh fails is skipped. */
   refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachinePackageListRefresh[]>;
   /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */
   plan(runtime: Runtime, cluster: ClusterState): Promise<StagePlan>;
@@ -102,13 +103,13 @@ export interface MachineStage {
   readonly configHintCommand?: string;
   /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: Config): number;
-  /** Returns a reason to skip a machine because of what happened to earlier machines. */
+  /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
   /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): MachineUndoPlan | undefined;
-  /** Returns how the final health check probes a machine whose turn succeeded. */
+  /** Returns the health probes that the final check of the run applies to a successfully patched machine. */
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
@@ -137,7 +138,7 @@ export interface StagePlan {
 export interface PlannedMachine extends MachinePlan {
   /** The reason why the machine needs a restart, if it does. */
   readonly restart?: string;
-  /** The changes that the plan lists for the guest, instead of `gets`, if its node's reboot restarts it. */
+  /** The list of changes that the plan shows if the guest is restarted by its node's reboot. In that case it replaces the `gets` field. */
   readonly getsWithNode?: readonly string[];
   /** True if the guest is rolled back automatically when its upgrade breaks it. */
   readonly mayRollBack?: true;
@@ -181,9 +182,9 @@ export interface NodeStage {
   /** Returns the steps that revert these temporary changes, in execution order. */
   planRevertSteps(changes: readonly TemporaryChange[]): readonly Step[];
   /**
-   * Returns the steps that revert the changes which should not last through a pause.
+   * Returns the steps that revert those temporary changes which must not stay in place while the run is paused.
    *
-   * @param isEnding - True if the process is stopping, so that no step may start a new wait.
+   * @param isEnding - True if the process is shutting down, in which case the steps must not wait for anything.
    */
   planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[];
 }

@@ -1,9 +1,9 @@
 /**
- * The admission gate decides whether the timer or an operator may start or resume a run with a given plan.
+ * Decides whether the timer or an operator may start or resume a run with a given plan. This decision is called admission.
  *
- * The engine calls the gate repeatedly as check results and the plan become available. The last call is made under the cluster lock,
- * with the plan that will be executed. Only the verdict `admit` allows changes. It requires both check results and a plan, unless the
- * run was already admitted earlier.
+ * The engine calls `admitRun` several times, as the check results and the plan become available. The last call is made under the cluster
+ * lock, with the plan that will be executed. Only the verdict `admit` allows changes. That verdict requires both check results and a plan,
+ * unless the run was already admitted earlier.
  */
 import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
@@ -14,34 +14,34 @@ import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 
 /**
- * Who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and the
- * boot unit that resumes an interrupted run. If it has a `plan`, only the plan with that digest may run.
+ * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
+ * the boot unit that resumes an interrupted run. If `plan` is set, only the plan with that digest may run.
  */
 export type RunTrigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
 
-/** The part of an unfinished run's state that the gate needs. */
+/** The fields of an unfinished run that are needed to decide whether it may resume. */
 export interface UnfinishedRun {
   readonly phase: string;
   readonly paused?: { readonly code: PauseCode };
   readonly cancelling?: object | undefined;
-  /** Missing if an operator began the run. */
+  /** Set if the timer started the run, and undefined if an operator did. */
   readonly trigger?: 'timer';
-  /** The digest of the plan that the run was begun for. */
+  /** The digest of the plan that was approved or requested when the run started. */
   readonly approved?: string;
-  /** Present only if the run was already admitted, because a plan is written to the journal after admission. */
+  /** The run's plan. It is present only if the run was already allowed to start, because the plan is journaled after that decision. */
   readonly plan?: Plan;
 }
 
 export interface StoredPlanApproval {
   readonly digest: string;
-  /** Missing if the approved plan is no longer kept. */
+  /** The approved plan. It is undefined if the saved plan has since been deleted. */
   readonly plan?: Plan;
 }
 
-/** How long a start has been waiting. */
+/** Describes how long a run has been waiting for permission to start. */
 export interface AdmissionWaitProgress {
   readonly elapsedMs: number;
-  /** The time since transient work such as a backup was last seen, or since the start if there was none. */
+  /** The time since a temporary task such as a backup was last seen running. If none was seen, this is the time since the wait began. */
   readonly sinceTransientMs: number;
   readonly window: MaintenanceWindowStatus;
 }
@@ -60,25 +60,28 @@ export interface AdmissionRequest {
    * by content.
    */
   readonly requestedPlan?: Plan | undefined;
-  /** How long the caller has waited for blockers so far. If it is missing, the gate refuses instead of returning `wait`. */
+  /**
+   * How long the caller has already waited for blocking problems to clear. If this is omitted, a blocked run is refused instead of told to
+   * wait.
+   */
   readonly wait?: AdmissionWaitProgress | undefined;
 }
 
 export type AdmissionVerdict =
   | { readonly kind: 'admit' }
-  /** Nothing blocks the run so far, but the findings or the plan are still missing. Until then, the run may only refresh package lists. */
+  /** No decision is possible yet, because the check results or the plan are missing. Until then, the run may only refresh package lists. */
   | { readonly kind: 'undecided' }
   | { readonly kind: 'wait'; readonly findings: readonly Finding[]; readonly isTransient: boolean; readonly remainingMs: number }
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   | { readonly kind: 'needs-operator' }
-  /** `findings` contains all findings, of which at least one is a blocker. */
+  /** The run may not start. `findings` contains all check results, at least one of which blocks the run. */
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   /** The operator asked for the plan with this digest, but the current plan is different. */
   | { readonly kind: 'plan-changed'; readonly requested: string };
 
 /**
- * The timer waits this long for any blocker to clear, because the HA master may be changing or a guest's lock may briefly outlast its
- * backup.
+ * How long a scheduled run waits for any blocking problem to clear. Some last only briefly, such as a change of the HA master or a guest
+ * lock right after a backup.
  */
 const gracePeriodMs = 120_000;
 const minuteMs = 60_000;
@@ -89,7 +92,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
     if (hold !== undefined) return { kind: 'held', hold };
     if (run !== undefined && pausedRunNeedsOperator(run)) return { kind: 'needs-operator' };
   }
-  // A run that was admitted earlier checks the maintenance window and the blockers itself, before each machine.
+  // A run that already has a plan may resume, because it rechecks the maintenance window and any blocking problems before each machine.
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
 
@@ -131,21 +134,21 @@ export function isPlanApproved(plan: Plan, approval: StoredPlanApproval | undefi
 }
 
 /**
- * Returns `blocked` or `wait` if there are blockers. An operator is refused at once and can simply retry. A timer start waits for the
- * blockers to clear, because its next chance may be a week away.
+ * Returns `blocked` or `wait` if any check result blocks the run. A manual run is refused at once, because the operator can simply retry. A
+ * scheduled run waits for the problems to clear, because its next chance may be a week away.
  */
 function judgeFindings(origin: RunTrigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): AdmissionVerdict | undefined {
   if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 
-  // For a timer start, a busy apt is raised from a warning to a blocker. Otherwise the run would pause on it minutes later,
-  // unattended.
+  // For a scheduled run, a busy apt blocks the start instead of only causing a warning. Otherwise the run would pause a few minutes later,
+  // when nobody is watching.
   const escalated = findings.map((finding): Finding => (isAptBusy(finding) ? { ...finding, severity: 'blocker' } : finding));
   const blockers = escalated.filter(isBlockingFinding);
   if (blockers.length === 0) return undefined;
   if (wait === undefined) return { kind: 'blocked', findings: escalated };
 
-  // While transient work such as a backup is running, keep waiting even if there are other blockers. The work may be causing them, for
-  // example by locking a guest.
+  // While a temporary task such as a backup is running, the run keeps waiting even if other problems block it too. The task may be causing
+  // those problems, for example by locking a guest.
   const isTransient = blockers.some(({ passes }) => passes === true);
   const remainingMs = Math.min(
     config.deadlines.drain * minuteMs - wait.elapsedMs,

@@ -10,7 +10,9 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 export type BackupVerdict =
   /** The guest has a recent backup, or needs none because it does not run. */
   | { readonly kind: 'ok' }
-  /** `running`: there is no recent backup yet, but one is being made. */
+  /**
+   * The guest has no recent backup (`missing`), its backup is still in progress (`running`), or its backups could not be read (`unknown`).
+   */
   | { readonly kind: 'missing' | 'running' | 'unknown'; readonly why: string };
 
 type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'>;
@@ -25,8 +27,8 @@ export function getMaxBackupAgeOrDefaultMs(config: Pick<Config, 'backups'>): num
 /**
  * Creates a function that checks one guest's backups in constant time.
  *
- * If `backups.newest` is set, a backup is required, and only one that a storage lists counts. Otherwise a missing backup is only a warning,
- * so vzdump's logs are enough and no storage has to be woken up.
+ * If `backups.newest` is set, a backup is mandatory and counts only if it is listed on a storage. Otherwise a missing backup is only a
+ * warning, so the check relies on vzdump's logs and avoids waking up the backup storage.
  */
 export function createBackupChecker(state: BackupState, config: Pick<Config, 'backups'>): (guest: GuestFacts) => BackupVerdict {
   const isRequired = getMaxBackupAgeMs(config) !== undefined;
@@ -50,7 +52,7 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     const newestOwnMs = (entries: readonly (BackupAttempt | StoredBackup)[] = []) =>
       Math.max(...entries.filter(({ kind = guest.kind, atMs }) => kind === guest.kind && atMs >= createdAtMs).map(({ atMs }) => atMs));
     const backupAtMs = newestOwnMs(backups.get(guest.vmid));
-    // The log of a running backup has no final line yet, so it looks like that of a failed one.
+    // A running backup must not count as failed, although its log, which has no final line yet, looks like the log of a failed backup.
     const isRunning = guest.lock === 'backup';
     const hasFailed = !isRunning && newestOwnMs(failures.get(guest.vmid)) > backupAtMs;
     const ageMs = state.takenAtMs - backupAtMs;
@@ -68,8 +70,8 @@ function findUnreadableStorage({ backupListings }: BackupState): string | undefi
 }
 
 /**
- * Returns why some node's backup logs cannot be read, if so. All nodes matter, because the guest may have been backed up on any of
- * them.
+ * Returns an error message if the backup logs of any node are unreadable. All nodes are checked, because a guest may have been backed up on
+ * any of them.
  */
 function findUnreadableLog({ nodes }: BackupState): string | undefined {
   return nodes.flatMap(({ name, host }) => {

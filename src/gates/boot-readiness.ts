@@ -33,8 +33,8 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
   const { partitions } = kernel.value.loader;
   // A kernel that is still to be installed cannot be on the partitions yet.
   const wanted = kernel.value.installed.find((release) => release === nextKernel) ?? kernel.value.expected;
-  // Missing partitions are only excused if at least one is left. If all are missing, it is unknown what the node boots from, which
-  // blocks the reboot.
+  // A missing EFI partition is tolerated only if at least one other partition remains. If all are missing, the reboot is blocked, because
+  // it is unknown what the node would boot from.
   const gone = partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
   const lacking = partitions.filter((partition) => !partition.versions.includes(wanted) && !gone.includes(partition));
   const contents = formatList(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
@@ -93,7 +93,10 @@ function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadines
   ];
 }
 
-/** Without headers DKMS skips its build and apt still succeeds, so the node would boot without the driver. */
+/**
+ * Checks that the DKMS modules exist for the next kernel. If the kernel headers are missing, DKMS skips the build without failing apt, and
+ * the node would boot without the driver.
+ */
 function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPackages }: BootReadinessInput): readonly Obstacle[] {
   if (dkms === undefined) return [];
   if (!dkms.known) return [createUnknownObstacle(node, `whether the DKMS modules of ${node} exist for its next kernel`, dkms.why)];
@@ -102,7 +105,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
   const next = nextKernel ?? expected;
   const isKernelPending = !installed.includes(next);
   const hasHeaders = dkms.value.headers.includes(next);
-  // Installing a kernel or its headers starts the build. Its result is checked after the upgrade.
+  // Installing a kernel or its headers triggers a DKMS build, so the modules can only be checked after the upgrade.
   if (listKernelsWithHeaders(pendingPackages).includes(next) || (isKernelPending && hasHeaders)) return [];
 
   const { builds } = dkms.value;
@@ -119,15 +122,15 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     const install = `apt install ${[...getSeriesHeaderPackage(next), getHeaderPackage(next)].join(' ')}`;
     const build = `dkms install --force ${name}/${version} -k ${next} && update-initramfs -u -k ${next}`;
     const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
-    // If the next kernel is installed but is not the default, it is on trial. Resuming would select it again, so the run must be cancelled
-    // first.
+    // A next kernel that is installed but not the default was selected for a one-time trial boot. Resuming the run would select that kernel
+    // again, so the user must cancel the run before pinning the old one.
     const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
     const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}proxmox-boot-tool kernel pin ${running}`;
     return [
       {
         check: 'next-boot',
-        // Before the kernel is installed, this is only a prediction and so a warning: DKMS may still build against headers that did
-        // not come from a package.
+        // While the kernel is not installed yet, the missing module is only a prediction, so it is reported as a warning. DKMS may still
+        // build the module against headers that were installed manually.
         severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
         what: `${node} would boot kernel ${next} without the DKMS module ${name}`,
         seen: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
@@ -138,8 +141,8 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
 }
 
 /**
- * Names differ between DKMS, the module file and the loaded module: `realtek-r8125` builds `r8125`, and Debian's `nvidia-current`
- * is loaded as `nvidia`. A loaded module therefore matches if its name is a part of either name.
+ * Returns true if a kernel module of this DKMS package is loaded. Names are matched partially, because they can differ: `realtek-r8125`
+ * builds `r8125`, and Debian's `nvidia-current` is loaded as `nvidia`.
  */
 function isLoaded(dkmsName: string, isAvailableNow: boolean, { modules, loaded }: DkmsFacts): boolean {
   const files = modules.filter((module) => module.dkmsName === dkmsName).map(({ module }) => module);

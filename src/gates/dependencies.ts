@@ -64,7 +64,10 @@ function getRequiredStorage({ key, use, storage, volume }: GuestVolume): string 
   return use === 'disk' && !key.startsWith('unused') ? storage : undefined;
 }
 
-/** Lists the guests that may be running and need a storage of this machine. A guest with an unreadable configuration may need any. */
+/**
+ * Lists the guests that may be running and use a storage served by this machine. A guest with an unreadable configuration is included to be
+ * safe.
+ */
 export function listStorageConsumers(machine: MachineIdentity, cluster: StorageTopology): readonly GuestFacts[] {
   const served = listServedStorages(machine, cluster);
   if (served.length === 0 || !cluster.guests.known) return [];

@@ -2,9 +2,9 @@
 import { formatShortList, pluralize } from '../model/text/format.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
-/** One thing that a machine provides to others, with the state of those who depend on it. */
+/** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
 export type MachineDependency =
-  /** `consumers` are the titles of the running guests with disks on it. */
+  /** The machine is a storage server. `consumers` holds the display names of the running guests that have disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
   /** The machine is the quorum device. `requiredVotes` is missing if no quorate node is reachable. */
   | { readonly kind: 'quorum'; readonly remainingVotes: number; readonly requiredVotes?: number }
@@ -16,7 +16,7 @@ export type MachineDependency =
 
 export interface DisruptionObjection {
   readonly why: string;
-  /** What the administrator can do about it. */
+  /** Advice on how the administrator can resolve the problem. */
   readonly fix: string;
   /** True if the problem may clear by itself, so that waiting makes sense. */
   readonly transient: boolean;

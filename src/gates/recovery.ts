@@ -32,8 +32,8 @@ export function assessRecovery({ subject, expected, observed }: RecoveryProbeRes
 }
 
 /**
- * Returns true if a storage that is missing on a rebooted node says nothing about that node: the storage is shared, holds no guest disks,
- * and is unavailable on every node. The usual case is a backup server that has powered itself off.
+ * Returns true if an unavailable storage is not the fault of the rebooted node. That is the case if the storage is shared, holds no guest
+ * disks, and is unavailable on every node, as with a backup server that has powered itself off.
  *
  * @param rows - The status of every storage on every node.
  */
@@ -60,7 +60,7 @@ export function listDownNodesAndGuests(
   ];
 }
 
-/** Whether a run that has finished must not be reported as a success. */
+/** Returns true if a finished run had failed machines or health problems, and therefore must not be reported as a success. */
 export function hasRunFailuresOrHealthProblems(run: {
   readonly nodesDone: readonly { readonly failed?: true }[];
   readonly unhealthy?: readonly HealthProblem[];
@@ -69,8 +69,9 @@ export function hasRunFailuresOrHealthProblems(run: {
 }
 
 /**
- * Drops the probes that the final health check already runs for a guest as a patched machine. That baseline is taken later, so it lacks any
- * check that the node's reboot broke. Such a check stays in this baseline.
+ * Avoids probing a guest twice in the final health check. A guest that was itself patched has a second list of expected probes in
+ * `machines`, and probes in that list are removed from this baseline. A probe that the node's reboot broke is absent from that later list,
+ * so it stays in the baseline and is still checked.
  */
 export function omitCoveredProbes(
   guest: GuestHealthBaseline,

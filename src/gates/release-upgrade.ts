@@ -1,11 +1,11 @@
-/** Detects an upgrade that would move a node, guest or machine to another release. proxroll never performs one. */
+/** Detects an upgrade that would move a node, guest or machine to a new major release. proxroll never performs release upgrades. */
 import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
 import { getMajorVersion } from '../model/packages/version.ts';
 
 export interface ReleaseUpgrade {
   /** The name of the distribution or product. */
   readonly product: string;
-  /** The package that carries its version. */
+  /** The package whose version identifies the product's release. */
   readonly name: string;
   readonly from: string;
   readonly to: string;

@@ -1,4 +1,4 @@
-/** Decides whether a guest may be rolled back to its snapshot without asking. A rollback discards everything written since. */
+/** Decides whether a guest may be rolled back to its snapshot automatically. A rollback discards all data written after the snapshot. */
 import type { GuestKind } from '../model/guests/guest.ts';
 import type { PauseCode } from '../model/run/pause.ts';
 
@@ -8,12 +8,12 @@ export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
 export interface RollbackFacts {
   /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
   readonly setting: boolean | 'keep';
-  /** The HA manager could start the guest in the middle of the rollback. */
+  /** True if the guest is managed by HA. The HA manager could then start the guest in the middle of the rollback. */
   readonly isHaManaged: boolean;
   readonly isSnapshotOfThisRun: boolean;
   /**
-   * The time since the snapshot was requested, or `undefined` if unknown. The guest may have written data during all of it: it may accept
-   * mail even if it does not answer proxroll, and anyone may have started it while the run was paused.
+   * The time since the snapshot was requested, or `undefined` if unknown. The guest may have written data at any point in that time: it may
+   * accept mail even while proxroll cannot reach it, and someone may have started it while the run was paused.
    */
   readonly snapshotAgeMs: number | undefined;
   /** The result of {@link isCausedByUpgrade} for the guest's failure. */
@@ -42,14 +42,16 @@ function refuse(reason: RollbackRefusal): RollbackDecision {
 export interface GuestFailure {
   readonly code: PauseCode;
   readonly hasUpgradeStarted: boolean;
-  /** The guest passed its verification, and a later step failed. */
+  /** True if the guest had already passed its post-upgrade verification when the failure occurred. */
   readonly isVerified: boolean;
 }
 
-/** The failures that a rollback can repair: package installation has ended, and the guest is in a worse state than before. */
+/**
+ * The failure codes that a rollback can fix. In each case, package installation has ended and left the guest in a worse state than before.
+ */
 const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 
-/** Whether the failure is damage that the upgrade did, which the old packages would repair. */
+/** Returns true if the upgrade caused the failure, so that restoring the old packages would fix it. */
 export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
   return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
 }
@@ -62,8 +64,8 @@ export interface GuestStartFailure {
 }
 
 /**
- * Only a container's start can fail because of its upgrade, since it runs the guest's init system and reads its release file. Starting a VM
- * just launches QEMU.
+ * Returns true if the guest's upgrade may be why the guest failed to start. This applies only to containers, because starting a container
+ * runs its init system and reads its release file, whereas starting a VM just launches QEMU.
  */
 export function isStartFailureCausedByUpgrade({ kind, namesHostProblem, areStoragesActive }: GuestStartFailure): boolean {
   return kind === 'lxc' && !namesHostProblem && areStoragesActive;

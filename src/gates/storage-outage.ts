@@ -29,15 +29,20 @@ import {
 export type StorageConsumerOutcome = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
 
 export interface StorageOutage {
-  /** The guest that serves the storages. It is missing if the node itself does. */
+  /** The guest that serves the storages. It is undefined if the node itself serves them. */
   readonly provider?: GuestFacts;
-  /** True if the provider has to restart in order to migrate, at a point when its consumers cannot be stopped first. */
+  /**
+   * True if the guest that serves the storages must restart in order to migrate, and the guests that use them cannot be stopped beforehand.
+   */
   readonly moves: boolean;
   readonly storages: readonly string[];
   readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: StorageConsumerOutcome }[];
 }
 
-/** Predicts the storage outages of a node's turn. It follows chains, because a consumer that is shut down may itself serve storage. */
+/**
+ * Predicts which storages become unavailable while a node is patched. This includes indirect outages, because a guest that is shut down for
+ * losing its storage may itself serve another storage.
+ */
 export function forecastStorageOutages(
   node: Pick<NodeFacts, 'name' | 'address'>,
   cluster: ClusterState,
@@ -85,11 +90,12 @@ function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, vo
   if (!isLocal && votes) return 'stalled';
   if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
   if (evacuationNeedsTargetNode(providerWay)) return 'stalled';
-  // An HA guest (`ha-stop`) can only be shut down if it is on the node being patched. Guests on other nodes need a plain `shutdown`.
+  // A guest on the node being patched may be stopped with or without HA. A guest on another node can be stopped only with the `shutdown`
+  // method, not through HA.
   return (isLocal ? isShutdownMethod(way) : way === 'shutdown') ? 'stopped' : 'stalled';
 }
 
-/** Lists the guests on other nodes that are shut down for this node's reboot. */
+/** Lists the guests on other nodes that must be shut down because their storage is unavailable during this node's reboot. */
 export function listRemoteStorageConsumersToStop(
   node: Pick<NodeFacts, 'name' | 'address'>,
   cluster: ClusterState,

@@ -1,4 +1,4 @@
-/** Helps a service that logs to stderr to work with journald. */
+/** Helpers for sending the service's stderr output to journald with the right priorities. */
 import { fstatSync } from 'node:fs';
 import type { Level } from 'pino';
 

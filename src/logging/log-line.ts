@@ -7,7 +7,7 @@ export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, u
   const pairs = Object.entries(fields).map(([name, value]) => `${name}=${formatField(name, value)}`);
   const message = [msg, formatError(err)].filter((part) => part !== undefined && part !== '').join(': ');
   const line = pairs.length === 0 ? message : `${message} (${pairs.join(' ')})`;
-  // Output of another program must not start a log line of its own or move the cursor.
+  // Line breaks and control characters are escaped, so that the output of another program cannot forge a log line or move the cursor.
   return escapeControlCharacters(joinLines(line.trim()));
 }
 

@@ -26,12 +26,15 @@ interface LogRecord {
 /** Fields with these names are hidden even if their value is not one of the configured secrets. */
 const secretFields = ['password', 'secret', 'token'];
 
-/** Keep messages constant and put the facts in fields: `log.warn({ host }, 'connection lost')`. */
+/**
+ * Creates the service logger. Callers should use constant messages and pass data as fields, as in `log.warn({ host }, 'connection lost')`.
+ */
 export function createLogger({ clock, level, journal, write, redact }: LoggerOptions): Logger {
   const writeRecord = (json: string): void => {
     const { level: recordLevel, time, ...fields } = JSON.parse(json) as LogRecord;
     const prefix = journal ? formatJournaldPriorityPrefix(recordLevel) : formatTimePrefix(recordLevel, time);
-    // Values are redacted first, because quoting could disguise a secret. The line is redacted too, because joined values could form one.
+    // Secrets are redacted twice: in each value, because quoting could alter a secret so that it no longer matches, and in the finished
+    // line, because adjacent values could together form a secret.
     write(`${prefix}${redact(formatLogLine(redactDeep(fields, redact)))}\n`);
   };
   return pino(

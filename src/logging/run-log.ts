@@ -1,6 +1,6 @@
 /**
- * Formats each event of a run as one log line. The service log, the live view, `proxroll history`, rehearsals and the golden logs all
- * use these lines.
+ * Formats each event of a run as one log line. These lines are used by the service log, the live view, `proxroll history`, simulated runs
+ * and the expected logs of tests.
  */
 import type { GuestHealthBaseline } from '../model/run/health.ts';
 import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../model/guests/final-guest-state.ts';
@@ -44,7 +44,7 @@ export function formatRunEvent(event: RunEvent, state: RunState): RunLogLine {
 }
 
 /**
- * Formats an event for the log. The run's settings follow its first line, and are repeated on resume if they have changed.
+ * Formats an event as log lines. The run's settings are logged after the start event, and again on resume if they have changed.
  *
  * @param debug - Whether to show step ids and include redundant events.
  */
@@ -68,7 +68,7 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
   return { level: 'err', text: toSingleLine(describePause(event, machine)) };
 }
 
-/** A step that finishes without details needs no line, because the start of the next step implies it. */
+/** Returns true for a step that finished without details. Such an event is not logged, because the start of the next step implies it. */
 export function isRedundantLogEvent(event: RunEvent): boolean {
   return event.type === 'step.done' && event.how === 'ran' && (event.detail ?? '') === '';
 }
@@ -135,7 +135,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       const remarks = event.after === undefined ? [] : listPostRunGuestRemarks(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
       const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
-      // Machines that could not be patched were logged earlier. This line is a warning only if something is not back to normal.
+      // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
+      // logged.
       const needsAttention =
         event.unhealthy !== undefined ||
         state.loans.length > 0 ||
@@ -225,8 +226,8 @@ function formatWaveName(wave: StepGroupId): string {
 }
 
 /**
- * Summarizes a group of planned steps. A cluster-wide group, such as the package refresh, is shown as its node names, even if there is only
- * one. A group for a single machine is shown as its step names.
+ * Summarizes a group of planned steps. A cluster-wide group, such as the package refresh, is summarized by its node names. A group that
+ * belongs to one machine is summarized by its step names.
  */
 function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (kind: string) => string): string {
   if (steps.length === 0) return 'nothing to do';

@@ -2,7 +2,7 @@
 import { getShortStepKind } from '../model/plan/step.ts';
 import type { RunEvent } from '../model/run/event.ts';
 
-/** Log wording by step kind, for steps whose reason is appended in parentheses. */
+/** The log text for each kind of step whose reason is shown in parentheses after the text. */
 const activitiesWithReason: Readonly<Record<string, string>> = {
   fetch: 'downloading packages',
   'balancer-off': 'stopping the load balancer',
@@ -30,7 +30,7 @@ const activitiesWithReason: Readonly<Record<string, string>> = {
   'switch-off': 'disabling its service',
 };
 
-/** Log wording by step kind, for steps whose reason is omitted because it would say the same thing. */
+/** The log text for each kind of step whose reason is not shown, because the reason would only repeat the text. */
 const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   refresh: 'refreshing package lists',
   'apk-refresh': 'refreshing package lists',
@@ -70,7 +70,10 @@ export function describeStepEvent(event: StepEvent): string {
   return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
 }
 
-/** A step id has the form `stage/machine/kind`. A journal from another release may contain a kind that is not listed here. */
+/**
+ * Derives the machine name and the log text from a step id of the form `stage/machine/kind`. The kind may be unknown if another release
+ * wrote the journal.
+ */
 function describeStep(id: string): { readonly machine: string; readonly activity: string; readonly needsReason: boolean } {
   const segments = id.split('/');
   const kind = getShortStepKind(segments.at(-1) ?? '');

@@ -31,7 +31,10 @@ export function addClusterStateToMetricsHistory(
   before: MetricsHistory,
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
 ): MetricsHistory {
-  /** Returns when a condition began, or `undefined` if it does not hold. If that is unknown, the stored time is kept. */
+  /**
+   * Returns the time since which a condition has been true, or `undefined` if it is false. If its state is unknown, the stored time is
+   * kept.
+   */
   const getStartTime = (holds: boolean | undefined, beganMs: number | undefined) =>
     holds === undefined ? beganMs : holds ? (beganMs ?? takenAtMs) : undefined;
   const known = nodes.map((node): readonly [string, MetricsHistory['nodes'][string]] => {
@@ -58,7 +61,7 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
     }
     const { publishedAtMs, ...known } = nodes[node] ?? {};
     if ((packages === 0 && !rebooted) || atMs < (known.patchedAtMs ?? 0)) continue;
-    // A fix that still needs a reboot is not in effect yet.
+    // A security fix does not count as applied while it still needs a reboot.
     const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
     nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
   }
@@ -68,7 +71,10 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
 }
 
-/** Marks the machines that no stage manages any more. Otherwise their metrics would remain, and alerts about them could never resolve. */
+/**
+ * Marks machines that were removed from the configuration or the cluster. Otherwise their metrics would remain, and alerts about them could
+ * never resolve.
+ */
 export function markRemovedMachinesInMetricsHistory(
   before: MetricsHistory,
   { stages, config }: Pick<Runtime, 'stages' | 'config'>,
@@ -105,7 +111,7 @@ export function buildMetrics(
     readonly snapshot?: ClusterState;
     readonly machines?: readonly MachinePatchStatus[];
     readonly lastRun?: RunState;
-    /** Whether a process is executing the last run right now. */
+    /** True if the most recent run is currently being executed by a proxroll process. */
     readonly carried: boolean;
     readonly coming?: NextRunForecast;
   },
@@ -188,7 +194,10 @@ function buildNodeMetrics({ name, host }: NodeFacts): NodeMetrics {
   };
 }
 
-/** Ignores progress entries with an unknown action, which another release may have written. */
+/**
+ * Builds the apt progress metrics of the running steps. An entry with an unknown action, which another release may have written, is
+ * ignored.
+ */
 function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptProgressMetrics[] {
   return [...steps.values()].flatMap(({ step, status }) => {
     const progress = doing[step.id];

@@ -56,7 +56,7 @@ const updatingEvents: readonly RunEvent['type'][] = [
   'run.abandoned',
 ];
 const shutdownTimeoutMs = 5_000;
-/** apt's progress is exported this often, because node_exporter is rarely scraped more frequently. */
+/** The interval at which apt's progress is exported. Prometheus rarely scrapes node_exporter more often than this. */
 const progressIntervalMs = 15_000;
 
 export function createMetricsListener(runtime: Runtime, { write, onError: onTrouble }: MetricsOutput): RunListener {
@@ -127,7 +127,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
       if (kind === 'blocked' || kind === 'busy') enqueueUpdate((history) => ({ ...history, refusedAtMs: clock.now() }));
     },
     onUpcomingRun: () => undefined,
-    // The exported metrics already show that the run is paused.
+    // Nothing needs to be done here, because the exported metrics already show that the run is paused.
     onOperatorNeeded: () => undefined,
     onError: () => {
       const run = lastRun?.run;
@@ -152,7 +152,7 @@ function isUpgradeRunning(state: RunState | undefined): boolean {
   return [...state.steps.values()].some(({ step, status }) => status === 'in-flight' && getShortStepKind(step.kind) === 'upgrade');
 }
 
-/** Collects the current metrics from the cluster and the journals, for callers other than the process that executes a run. */
+/** Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves. */
 export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boolean): Promise<ClusterMetrics> {
   const { store } = runtime.ports;
   let history = await readMetricsHistory(store);
@@ -165,7 +165,7 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   }
   const clusterState = await discoverCluster(runtime);
   history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
-  // While a run is active, only its process may write the history.
+  // While a run is active, only the process that executes the run may write the metrics history.
   if (!isRunActive) await writeMetricsHistory(store, history);
   const machines = await readMachineConditions(runtime, clusterState);
   const forecast = await readNextRunForecast(runtime, clusterState);
@@ -197,7 +197,10 @@ async function readNextRunForecast(runtime: Runtime, clusterState: ClusterState)
   return timer.known ? forecastNextRun(runtime, clusterState, timer.value && hold === undefined) : undefined;
 }
 
-/** Guests that the configuration does not list may belong to someone else, so they are inspected only if `metrics.all_guests` is set. */
+/**
+ * Reads the patch status of guests and other machines. Guests that are not configured for patching may belong to someone else, so they are
+ * inspected only if `metrics.all_guests` is set.
+ */
 async function readMachineConditions(runtime: Runtime, clusterState: ClusterState): Promise<readonly MachinePatchStatus[]> {
   const { config } = runtime;
   const all = config.metrics.all_guests && clusterState.guests.known ? clusterState.guests.value : [];

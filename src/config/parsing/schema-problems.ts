@@ -8,12 +8,12 @@ import { parseMacAddress } from '../sections/value-schemas.ts';
 
 export interface SchemaProblem {
   readonly path: readonly string[];
-  /** Says whether the problem is in the key or in its value. */
+  /** Says whether the problem is in the YAML key or in the key's value. */
   readonly at: 'key' | 'value';
   readonly what: string;
   /** For a mistyped key, this is the path of the key that was most likely intended. */
   readonly suggestion?: readonly string[];
-  /** For a missing key: the path of that key, or of the group in which a key is missing. */
+  /** If the problem is a missing key, this is the path of that key or of the group that should contain it. */
   readonly missing?: readonly string[];
 }
 
@@ -21,8 +21,10 @@ export interface SchemaProblem {
 export const maxListedProblems = 100;
 
 /**
+ * Converts zod's validation issues to configuration problems with readable messages.
+ *
  * @param value The whole configuration after its values were converted.
- * @param rawValue The configuration as it was written. Messages quote from it.
+ * @param rawValue The configuration as the user wrote it, which the messages quote.
  */
 export function describeSchemaIssues(
   issues: readonly z.core.$ZodIssue[],
@@ -52,7 +54,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
   // This catches an entry that has no name, as in `receivers: { kind: mail }`.
   if (path.length === 2 && /^(machines|receivers)$/.test(group) && typeof getValueAtPath(value, [group, 'kind']) === 'string')
     return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each entry needs a name: write ${findExample([group])}` }] : [];
-  // If a mapping was given where a text or a mapping is allowed, only the problems inside the mapping are reported.
+  // Some settings accept either a string or a mapping. If the user wrote a mapping, only the problems inside that mapping are reported.
   const branch =
     issue.code === 'invalid_union' && isYamlMapping(found)
       ? issue.errors.find((all) => all.length > 0 && !all.some(isAboutWholeValue))
@@ -133,7 +135,7 @@ function describeWrongValue(issue: z.core.$ZodIssue, path: readonly string[], va
   if (value === null)
     return `has no value: ${/^must be (one of|the|a program|an address) /.test(requirement) ? `it ${requirement}` : 'add one, or remove the line'}`;
   if (issue.code === 'too_small' && issue.origin === 'array') return requirement;
-  // A requirement may end in a suggestion (": write ..."). The rejected value is inserted before that suggestion.
+  // The requirement text may end with a suggested fix (": write ..."). The rejected value is inserted before the suggestion.
   const [requirementText = '', ...correction] = requirement.split(/(?=: write )/);
   return `${requirementText}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${correction.join('')}${formatAdvice(issue, path, value, config)}`;
 }
@@ -168,7 +170,10 @@ function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: u
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
 }
 
-/** Without quotes, YAML reads `[sat,sun 04:00-08:00]` as two entries, and the first one has no time. */
+/**
+ * Returns a hint for an invalid maintenance window. A common mistake is the unquoted `[sat,sun 04:00-08:00]`, which YAML splits at the
+ * comma into two entries.
+ */
 function formatWindowHint(text: string): string {
   if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `: for every day write: daily ${text}`;
   return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined ? '' : `: put the whole window in quotes: ['sat,sun 04:00-08:00']`;
@@ -244,7 +249,7 @@ function findExample(path: readonly string[]): string | undefined {
   return found?.[1];
 }
 
-/** For each of our keys, the names that other programs use for the same thing. They are used to suggest the right key. */
+/** Maps each configuration key to the names that other programs use for the same setting, so that an error can suggest the right key. */
 const keySynonyms: Readonly<Record<string, readonly string[]>> = {
   host: ['ip', 'ipaddress', 'ipaddr', 'address', 'addr', 'hostname', 'server'],
   vmid: ['id', 'ctid', 'vm', 'ct', 'guest'],

@@ -33,23 +33,23 @@ export interface TextPosition {
   readonly column: number;
 }
 
-/** A problem without a position is about the whole file. */
+/** A problem in a YAML file. If it has no line and column, it applies to the whole file. */
 export interface YamlProblem extends Partial<TextPosition> {
   readonly what: string;
 }
 
 export interface ParsedYaml {
   readonly value: unknown;
-  /** These problems did not keep the file from being parsed. */
+  /** Non-fatal problems that were found while the file was parsed. */
   readonly problems: readonly YamlProblem[];
   /** Returns the position of the key or value at this path, or of its closest ancestor that is in the file. */
   findPosition(path: readonly PropertyKey[], at: 'key' | 'value'): TextPosition;
 }
 
 /**
- * Returns only `problems` if the text is not valid YAML.
+ * Parses YAML text and records the position of each key and value. For invalid YAML, the result contains only `problems`.
  *
- * @param adjust May change the syntax tree before it is converted to values.
+ * @param adjust A callback that may change the syntax tree before the tree is converted to values.
  */
 export function parseYamlWithPositions(
   text: string,
@@ -65,7 +65,7 @@ export function parseYamlWithPositions(
   } catch (error) {
     if (error instanceof RangeError)
       return { problems: [{ ...findExcessiveYamlNesting(text), what: 'the YAML is nested too deeply here' }] };
-    // The library throws this if expanding the aliases would use too much memory.
+    // The yaml library throws a ReferenceError if expanding the aliases would use too much memory.
     if (error instanceof ReferenceError)
       return { problems: [{ what: `cannot be read as YAML: ${stripSourceFromYamlError(error.message)}` }] };
     throw error;
@@ -77,7 +77,7 @@ function parseTree(
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
   const lines = new LineCounter();
-  // The library's check for duplicate keys takes quadratic time, so `findDuplicateYamlKeys` does that instead.
+  // The yaml library's duplicate key check takes quadratic time, so it is disabled in favor of `findDuplicateYamlKeys`.
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const toPosition = (offset: number): TextPosition => {
     const { line, col } = lines.linePos(offset);
@@ -103,7 +103,7 @@ function parseTree(
   };
 }
 
-/** YAML reads `*.home.arpa` as an alias. If no such anchor exists, it is treated as plain text. */
+/** Converts aliases without a matching anchor to strings, because YAML would misread an unquoted `*.home.arpa` as an alias. */
 function convertUnknownAliasesToText(document: Document): void {
   const anchors = new Set<string>();
   visit(document, { Value: (_key, { anchor }) => void (anchor !== undefined && anchors.add(anchor)) });
@@ -117,7 +117,7 @@ function convertUnknownAliasesToText(document: Document): void {
   });
 }
 
-/** Finds keys such as `? [a, b]`, for which the library would print a warning of its own. */
+/** Finds keys that are lists or mappings, such as `? [a, b]`. The yaml library would otherwise print its own warning about them. */
 function findCollectionKeys(node: unknown): readonly unknown[] {
   if (!isMap(node)) return isSeq(node) ? node.items.flatMap(findCollectionKeys) : [];
   return node.items.flatMap(({ key, value }) => [...(isMap(key) || isSeq(key) ? [key] : []), ...findCollectionKeys(value)]);
@@ -158,8 +158,8 @@ function findChild(node: unknown, part: string): Pair | Node | undefined {
   const items = isSeq(node) ? node.items : [];
   const item = items[Number(part)];
   if (isNode(item)) return item;
-  // The path may name a list item by key instead of by index, because lists of items such as `110: dns1` or `name: nas` are converted
-  // to mappings before validation.
+  // Lists of items such as `110: dns1` or `name: nas` are converted to mappings before validation. A validation path may therefore identify
+  // a list item by its key or name instead of its index.
   const entries = items.filter((candidate) => isMap(candidate));
   const hasName = (candidate: YAMLMap): boolean => ['name', 'vmid'].some((key) => String(candidate.get(key)) === part);
   return entries.flatMap((candidate) => getPairsByKey(candidate).get(part) ?? [])[0] ?? entries.find(hasName);

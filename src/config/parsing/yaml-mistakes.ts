@@ -71,7 +71,7 @@ function findIndentationProblem(error: YAMLError | undefined, rows: readonly str
     : undefined;
 }
 
-/** An unclosed quote extends to the end of the file, so it is always the last quoted value. */
+/** Returns the offset of the last quoted value. An unclosed quote is always the last one, because it extends to the end of the file. */
 function findLastQuoteOffset(document: Document): number | undefined {
   let found: number | undefined;
   visit(document, { Scalar: (_key, { type, range }) => void (type?.startsWith('QUOTE') === true && (found = range?.[0])) });
@@ -97,7 +97,7 @@ function describeParserError(code: string, message: string, row: string, before:
     : `a value that begins with ${mark} must be in quotes`;
 }
 
-/** Removes the part of a parser message that quotes the file, because it could be a misplaced secret. */
+/** Removes the excerpt of the file from a YAML parser error, because the excerpt could contain a secret. */
 export function stripSourceFromYamlError(message: string): string {
   return (message.split('\n')[0] ?? '').replace(/(token in YAML stream|before the alias\)|Unresolved tag|extra characters): .*$/, '$1');
 }
@@ -127,8 +127,8 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
 }
 
 /**
- * Reports keys that appear by accident: `two` in `{ to: one, two }`, or `110:dns1` in `{ 110:dns1 }`. They are removed from the
- * document, so that the schema does not report them again.
+ * Reports keys that result from a typo, such as `two` in `{ to: one, two }` or `110:dns1` in `{ 110:dns1 }`. The keys are also removed from
+ * the document, so that schema validation does not report them a second time.
  */
 export function removeAccidentalYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];

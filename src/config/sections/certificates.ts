@@ -16,7 +16,7 @@ import {
 /** Certificates and keys are not installed in `/etc/pve`, because that file system does not allow setting permissions per file. */
 const notInEtcPveMessage = 'must not be in /etc/pve; for the web interface of a node see docs/certificates.md';
 const filePathSchema = z.string().regex(/^\/[^\u0000-\u001f\u007f]*[^\u0000-\u001f\u007f/]$/, 'must be the absolute path of a file');
-/** This path may be relative, because the CA's files may be in the home folder of its user. */
+/** The path of a CA file may be relative, because the file may be in the home directory of the user that runs the CA. */
 const caFilePathSchema = z.string().regex(/^[^-\u0000-\u001f\u007f][^\u0000-\u001f\u007f]*$/, 'must be the path of a file');
 const daysSchema = z.int().min(1).max(3650);
 const hostNamePattern = /^(\*\.)?([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)*[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
@@ -90,8 +90,8 @@ export const certificateSchema = z
       .refine(({ vmid, host: address }) => (vmid === undefined) !== (address === undefined), {
         error: 'needs either the vmid of its guest, or its host',
       })
-      // HTTPS is the default only for port 443: the admin interface of Nginx Proxy Manager uses plain HTTP on port 81, and TLS only
-      // when it is published through a proxy host.
+      // `https` defaults to true only for port 443. The admin interface of Nginx Proxy Manager normally uses plain HTTP on port 81, and has
+      // TLS only if it is published through a proxy host.
       .transform((settings) => ({ ...settings, https: settings.https ?? settings.port === 443 }))
       .optional(),
     files: z
@@ -130,14 +130,18 @@ export type MachineReference = z.infer<typeof machineReferenceSchema>;
 /** Matches the folders that the systemd service may write to. It must agree with `ReadWritePaths` in `proxroll.service`. */
 const writablePathPattern = /^\/(etc|var|run)\//;
 
-/** Returns why the service cannot write this file on its own node, or `undefined` if it can. */
+/** Explains why the proxroll service is not allowed to write this path on the local node. Returns `undefined` if the path is writable. */
 export function explainPathNotWritableByService(path: string): string | undefined {
   return writablePathPattern.test(path)
     ? undefined
     : `${path} is on proxroll's own node, where the service can only write under /etc, /var and /run`;
 }
 
-/** @param ownNode The node that proxroll runs on. */
+/**
+ * Finds the configured certificate files on the local node that the proxroll service is not allowed to write.
+ *
+ * @param ownNode The node that proxroll runs on.
+ */
 export function findUnwritableCertificateFiles(
   certificates: Readonly<Record<string, Pick<CertificateConfig, 'files'>>>,
   ownNode: string,

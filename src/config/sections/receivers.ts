@@ -134,7 +134,7 @@ export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
 };
 export type SecretSource = z.infer<typeof secretSourceSchema>;
 
-/** A URL with a login is rejected, because that would put a secret into the configuration. */
+/** Returns true for an HTTP(S) URL without a user name or password. Credentials in a URL would put a secret into the configuration file. */
 export function isHttpUrlWithoutLogin(text: string): boolean {
   try {
     const { protocol, username, password } = new URL(text);

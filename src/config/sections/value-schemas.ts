@@ -56,8 +56,8 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
   const [address = '', user] = text.split('@').reverse();
   const found = parseHostAndPort(address);
   if (found !== undefined && found.port === undefined && user === undefined) return found.host;
-  // A user or port inside `host` is normally split off before validation. If one is still here, it contradicts the separate `user` or
-  // `port` setting.
+  // A user or port inside `host` is normally moved to its own setting before validation. It remains in `host` only if it conflicts with an
+  // explicit `user` or `port` setting.
   const key = user === undefined ? 'port' : 'user';
   addIssue(
     found === undefined || user?.includes(':') === true
@@ -82,10 +82,10 @@ function normalizeSshLogin(text: string): string | undefined {
   return parseHostAndPort(address) === undefined ? undefined : `${user}@${address}`;
 }
 
-/** Matches one word, quoted or not, in which a shell would expand nothing. */
+/** Matches a single shell word, quoted or unquoted, that contains no variables, wildcards or other expansions. */
 const shellWordPattern = /(?:'([^']*)'|"([^"$`\\]*)"|([\w@%+=:,./-]+))(?=\s|$)\s*/y;
 
-/** Returns `undefined` if the command line needs a shell. */
+/** Splits a command line into arguments. Returns `undefined` if the line uses shell syntax such as pipes or variables. */
 function splitCommandLine(text: string): readonly string[] | undefined {
   const words: string[] = [];
   shellWordPattern.lastIndex = 0;
@@ -103,7 +103,9 @@ function splitCommandLine(text: string): readonly string[] | undefined {
  */
 const severalWordsPattern = /^[^/]*\s|\s[-/]|\s[^/]*$/;
 
-/** In a text such as `/opt/my app/reload now`, it is unclear where the path ends. */
+/**
+ * Matches a command line such as `/opt/my app/reload now`, in which it is unclear where the program's path ends and its arguments begin.
+ */
 const ambiguousPathPattern = /^\/\S+\s+[^\s/-][^\s/]*\/.*\s/;
 
 /** Accepts a list of arguments, or a single command line that needs no shell. */
@@ -112,7 +114,7 @@ export const commandArgvSchema = z
   .transform((value, { addIssue }): readonly string[] => {
     const items = typeof value === 'string' ? [value] : value;
     const [first = ''] = items;
-    // If arguments follow in the list, a first item that starts with a slash is one path, even if it contains a space.
+    // In a list with several items, a first item that starts with a slash is treated as the program's path, even if it contains a space.
     const isText = severalWordsPattern.test(first) && (items.length === 1 || !/^\/(?!.*\s-)/.test(first));
     const words = isText && items.length === 1 ? splitCommandLine(first.trim()) : items;
     const reject = (message: string) => addIssue({ code: 'custom', message, params: verbatimMessageIssueParams });

@@ -132,7 +132,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
 let lastRead: (Omit<ParsedJournal, 'tornBytes'> & { readonly run: string; readonly text: string }) | undefined;
 
-/** The journal cannot be trusted, so no action may be based on it. */
+/** Thrown if a run's journal is corrupt or unreadable. The run must not be resumed or reverted based on such a journal. */
 export class JournalDamagedError extends Error {
   override readonly name = 'JournalDamagedError';
   constructor(

@@ -1,4 +1,6 @@
-/** Stores when each machine was patched and since when it has needed updates. The metrics and the guest list both read this file. */
+/**
+ * Stores when each machine was last patched and how long its updates have been pending. Both the metrics and the guest list use this data.
+ */
 import { z } from 'zod';
 import type { StateStore } from '../../ports/store.ts';
 

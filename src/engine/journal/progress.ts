@@ -11,7 +11,7 @@ function getProgressPath(run: string): string {
 /** The progress is cached per run, because machines that are patched concurrently share one file. */
 const progressByRun = new WeakMap<RunContext, Promise<{ now: ProgressByStep }>>();
 
-/** Writes the file only if the progress has changed. */
+/** Saves a step's apt progress to the run's progress file, unless the progress is unchanged. */
 export async function saveStepProgress(id: StepId, progress: AptProgress, context: RunContext): Promise<void> {
   const { clock, store } = context.runtime.ports;
   const { run, steps } = context.state();

@@ -40,8 +40,8 @@ interface MutableCollections {
 }
 
 /**
- * Creates a function that applies entries one by one without copying every collection each time. A state that it returns is valid only
- * until the next call. The `before` state is not modified.
+ * Creates a reducer that applies journal entries one at a time. For speed it mutates its collections instead of copying them, so each
+ * returned state is valid only until the next call. The `before` state is not modified.
  */
 export function createJournalReducer(before?: RunState): (entry: JournalEntry) => RunState {
   const collections: MutableCollections = {
@@ -90,7 +90,8 @@ function reduceEvent(
     case 'run.resumed': {
       const { type, by, ...resumed } = event;
       for (const [id, stepState] of steps) if (stepState.status === 'in-flight') steps.set(id, withFirstStartTime(stepState));
-      // Resuming a paused run means that the user accepts its problems. An interrupted run resumes automatically, so it accepts nothing.
+      // A user who resumes a paused run accepts the problems that caused the pause. An interrupted run is resumed automatically, so no
+      // problems count as accepted in that case.
       const accepted = state.phase === 'paused' ? paused : undefined;
       return {
         ...resumed,

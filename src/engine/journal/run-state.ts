@@ -9,7 +9,10 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
 
-/** `node` and `bootId` belong to the process that last started or resumed the run. */
+/**
+ * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
+ * resumed.
+ */
 export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
@@ -22,7 +25,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly plan?: Plan;
   readonly waves: readonly PlannedStepGroup[];
   readonly steps: ReadonlyMap<StepId, StepState>;
-  /** For each failed step, the values that it saved when it started. They are needed to undo the machine's changes. */
+  /** The recovery data that each failed step saved when it started. This data is needed to undo the changes to the step's machine. */
   readonly failedWith: ReadonlyMap<StepId, StepRecoveryData>;
   /** The temporary changes that are still in place, oldest first. */
   readonly loans: readonly TemporaryChange[];
@@ -32,24 +35,24 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
   readonly nodesDone: readonly FinishedMachineTurn[];
-  /** The check results that the plan was based on, or the initial ones if there is no plan yet. */
+  /** The results of the preflight checks at planning time. Until the run has a plan, these are the results from the start of the run. */
   readonly findings: readonly Finding[];
   readonly warnings: readonly Warning[];
   readonly resumes: number;
   readonly resumedAtMs?: number;
-  /** The kernel errors that a user accepted by resuming, with numbers replaced by `#`. */
+  /** The kernel error messages that a user accepted by resuming the paused run. Numbers in the messages are replaced by `#`. */
   readonly acceptedKernelErrors: readonly string[];
-  /** The VMIDs of the stopped guests that a user accepted by resuming. */
+  /** The VMIDs of guests that were down when the run paused. By resuming the run, the user accepted that they stay down. */
   readonly acceptedDown: readonly number[];
   readonly baselines: readonly EventPayload<'guests.probed'>[];
   readonly after?: PostRunGuestCheck;
   /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];
-  /** Why the admission gate refused the plan, if that ended the run. */
+  /** The reason why the run's plan was not allowed to start, if the run ended for that reason. */
   readonly refused?: string;
   /** The live progress of running steps. It does not come from the journal and is used only for display. */
   readonly doing?: ProgressByStep;
-  /** Set while a cancel request is pending. It does not come from the journal. */
+  /** Present while a user's request to cancel the run is pending. This field is not stored in the journal. */
   readonly cancelling?: { readonly by?: string } | undefined;
 }
 
@@ -87,10 +90,12 @@ export interface StepStateBase {
 
 export interface GuestMove extends EventPayload<'guest.leaving'>, Pick<EventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
   readonly startedAtMs: number;
-  /** The number of this operation on the guest within the run, starting at 1. It is part of the systemd unit's name. */
+  /** Counts the operations on this guest within the run, starting at 1. The number is part of the name of the operation's systemd unit. */
   readonly attempt: number;
   readonly end: 'under-way' | 'arrived' | 'stayed';
-  /** The duration is missing if the run was paused or interrupted during the move, because the real end time is then unknown. */
+  /**
+   * The duration of the move. It is undefined if the run was paused or interrupted during the move, because the end time is then unknown.
+   */
   readonly tookMs?: number;
   readonly endedAtMs?: number;
 }

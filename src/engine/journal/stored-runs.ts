@@ -21,7 +21,7 @@ export function generateRunId(clock: Clock, random: RandomSource, isUsed: (run: 
   }
 }
 
-/** This file exists while a run should continue automatically. `proxroll-resume.service` checks for it after a boot. */
+/** This marker file exists while a run should resume automatically. `proxroll-resume.service` checks for the file after each boot. */
 const markerPath = 'unfinished';
 
 /**
@@ -38,7 +38,7 @@ export async function findUnfinishedRun(store: StateStore): Promise<RunState | u
   return undefined;
 }
 
-/** Only this many of the newest runs are opened to read their exact start time and to find an unfinished run. */
+/** The number of recent runs whose journals are opened when sorting runs by start time or searching for an unfinished run. */
 export const maxRecentRunsToInspect = 20;
 
 /**
@@ -50,7 +50,8 @@ export async function listRuns(store: StateStore): Promise<readonly string[]> {
   const begun: { readonly run: string; readonly atMs: number }[] = [];
   for (const run of names.slice(-maxRecentRunsToInspect)) {
     const text = await store.readPart(getJournalPath(run), 'beginning', partialReadBytes);
-    // On a large cluster, the findings can make the first line longer than the part that was read.
+    // Only the start of the journal was read. On a large cluster, the first line holds so many check results that it may not fit in that
+    // part.
     if (text !== undefined && (text.includes('\n') || text.length >= partialReadBytes / 4))
       begun.push({ run, atMs: parseStartTimeMs(text) });
   }
@@ -67,7 +68,7 @@ function parseStartTimeMs(text: string): number {
 /** A journal can be tens of megabytes, so only this much is read when its first or last line is enough. */
 const partialReadBytes = 256 * 1024;
 
-/** Returns false if the last line is inconclusive, in which case the caller has to read the whole journal. */
+/** Checks whether the journal's last line ends the run. If the result is false, the caller must read the whole journal to be sure. */
 async function endsWithFinalEvent(store: StateStore, run: string): Promise<boolean> {
   const text = (await store.readPart(getJournalPath(run), 'end', partialReadBytes)) ?? '';
   const last = text.slice(text.lastIndexOf('\n', text.length - 2) + 1);
@@ -82,7 +83,7 @@ async function endsWithFinalEvent(store: StateStore, run: string): Promise<boole
 
 export type StoredRunResult =
   | { readonly run: string; readonly readable: true; readonly state: RunState }
-  /** `before` is the run's state up to the damaged line. */
+  /** The journal is damaged. `before` holds the run's state up to the damaged line. */
   | { readonly run: string; readonly readable: false; readonly why: string; readonly before?: RunState };
 
 export async function readRun(store: StateStore, run: string): Promise<StoredRunResult> {
@@ -115,7 +116,7 @@ export async function readLatestAndUnfinishedRuns(store: StateStore): Promise<re
   return relevant;
 }
 
-/** Typical durations are derived from this many earlier runs. */
+/** The number of previous runs that are used to estimate typical durations. */
 const earlierRunCount = 10;
 
 /** Returns the runs that immediately preceded the given one, oldest first. Damaged runs are omitted. */
@@ -139,8 +140,8 @@ export async function removeResumeMarker(store: StateStore): Promise<void> {
 }
 
 /**
- * Removes the resume marker file if its run has finished or paused, but the process died before deleting the file. After the next boot,
- * `proxroll-resume.service` would otherwise start a new run, or resume one that is waiting for an operator.
+ * Removes the resume marker file if it was left behind by a run that has already finished or paused. With a stale marker,
+ * `proxroll-resume.service` would start a new run after the next boot, or resume a run that is waiting for an operator.
  *
  * @returns The run whose marker was removed.
  */
@@ -154,8 +155,8 @@ export async function removeStaleResumeMarker(store: StateStore): Promise<RunSta
 }
 
 /**
- * Deletes finished runs that exceed the number to keep or started before `beforeMs`. The newest run and all unfinished or damaged runs are
- * always kept.
+ * Deletes finished runs that are not among the newest `keep` runs or that started before `beforeMs`. The newest run and all unfinished or
+ * damaged runs are always kept.
  */
 export async function deleteOldRuns(
   store: StateStore,

@@ -1,7 +1,9 @@
 /**
- * Ensures that only one run is active per cluster, using a lock directory on pmxcfs. The pmxcfs lock expires 120 s after its last refresh,
- * and another node may then take it. It belongs to a node and not to a process, so callers first lock the local state directory to exclude
- * other processes on this node.
+ * Ensures that only one run is active per cluster, using a lock directory on the cluster file system (pmxcfs). The lock expires 120 s after
+ * its last refresh, and another node may then take it.
+ *
+ * pmxcfs locks are held per node, not per process. Callers must therefore lock the local state directory first, to exclude other processes
+ * on this node.
  */
 import type { HostShell } from '../../clients/core/command.ts';
 import {
@@ -28,7 +30,10 @@ export interface ClusterLock {
    * @returns The new holder if this run has lost the lock.
    */
   refresh(): Promise<string | undefined>;
-  /** Releases the lock if this run still holds it. Without quorum that fails, and the lock expires by itself. */
+  /**
+   * Releases the cluster lock if this run still holds it. Without quorum the lock cannot be released, and it expires after a timeout
+   * instead.
+   */
   release(): Promise<void>;
 }
 
@@ -43,9 +48,10 @@ const holderNameTimeoutMs = 10_000;
 const expiryDelayMs = 1000;
 
 /**
- * Takes the cluster lock, or reports who holds it. A lock left by an earlier process on this node is taken over. That process must have
- * exited, because the current process holds the lock on the state directory. A lock that has not been refreshed for 120 s is expired and
- * taken.
+ * Acquires the cluster lock, or reports who holds it.
+ *
+ * Two kinds of stale lock are taken over: a lock that has not been refreshed for 120 s, and a lock left by an earlier process on this node.
+ * The earlier process must have exited, because the current process holds the lock on the state directory.
  *
  * @throws PauseError if the cluster file system stays read-only until the timeout, for example without quorum.
  */
@@ -108,12 +114,13 @@ export async function keepClusterLockAlive(
 async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string | undefined> {
   if ((await takeFolder(localShell)) === 'taken') return undefined;
   const holder = await waitForHolderName(localShell, clock);
-  // An earlier process on this node may have left the lock behind, possibly before writing its name. This cannot steal another node's lock,
-  // because pmxcfs accepts a refresh only from the node that created the directory. Without quorum it fails and is retried.
+  // An earlier process on this node may have left the lock behind, possibly without a holder name. Refreshing the lock tests for this
+  // safely, because pmxcfs accepts a refresh only from the node that created the lock directory. Without quorum the refresh fails and is
+  // retried.
   if (holder === 'free' ? await tryRefresh(localShell) : holder.node === localShell.host.name) {
     await refreshClusterLock(localShell);
-    // A refresh also succeeds if the directory has just been removed. The directory is therefore created again, unless another node was
-    // faster.
+    // A refresh succeeds even if the lock directory has just been removed, so the directory is created again here, unless another node has
+    // created it first.
     await takeFolder(localShell);
     return undefined;
   }

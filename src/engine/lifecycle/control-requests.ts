@@ -1,6 +1,6 @@
 /**
- * A control request asks a running run to pause or stop. It is stored in a file so that it survives a crash, and the run reads it before
- * each step.
+ * Handles control requests, which ask an active run to pause or stop. A request is stored in a file so that it survives a crash. The run
+ * reads the file before each step.
  */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -85,7 +85,7 @@ export async function pauseBetweenTurnsIfRequested(
 
 const callerPath = 'asked-by';
 
-/** Stores who ran the command, so that the service which the command starts can record the user. */
+/** Stores the name of the user who ran the CLI command, so that the systemd service can record who started the run. */
 export async function saveRequestingUser(store: StateStore, by: string | undefined): Promise<void> {
   if (by === undefined) await store.remove(callerPath);
   else await store.write(callerPath, `${by}\n`);
@@ -106,7 +106,10 @@ function parseUserName(line: string | undefined): string | undefined {
   return name === '' ? undefined : name;
 }
 
-/** The process was stopped during a step. Whatever the step started keeps running, and a later process picks it up. */
+/**
+ * Thrown if the proxroll process is stopped during a step. Background work that the step started keeps running, and the process that
+ * resumes the run continues to monitor it.
+ */
 export class ProcessStoppedError extends Error {
   override readonly name = 'ProcessStoppedError';
   constructor(readonly step: Step) {

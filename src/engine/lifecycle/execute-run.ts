@@ -34,25 +34,25 @@ export type RunOutcome =
   | { readonly kind: 'abandoned'; readonly state: RunState }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   | { readonly kind: 'busy'; readonly holder: string }
-  /** The timer started nothing, because the cluster is on hold. */
+  /** The scheduled run was not started, because an administrator has put the cluster on hold. */
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   /** The timer did not resume this paused run, because it needs an operator's decision. */
   | { readonly kind: 'needs-operator'; readonly state: RunState }
-  /** The timer was waiting for a blocker to clear, and the wait was cancelled. */
+  /** A scheduled run was cancelled while it was still waiting for a blocking problem to clear. */
   | { readonly kind: 'wait-cancelled' };
 
 export interface RunOptions {
   /** The nodes selected with `--node`; an empty list means all. It is ignored when a run is resumed. */
   readonly only: readonly string[];
-  /** Whether the timer or an operator starts the run. Stricter rules apply to the timer; see `admitRun`. */
+  /** Says whether the systemd timer or an operator starts the run. Timer runs must meet stricter conditions, which `admitRun` defines. */
   readonly trigger: RunTrigger;
   /** The user who starts or resumes the run, if known. */
   readonly by?: string;
   readonly stop: AbortSignal;
   readonly onEvent: RunEventListener;
   /**
-   * Called when the run cannot start yet and waits for blocking findings (such as a running backup) to clear. Called again whenever those
-   * findings change. `remainingMs` is how much longer it will wait.
+   * Called when the start of the run is delayed by temporary problems, such as a running backup, and again whenever those problems change.
+   * `remainingMs` is the time left before the run gives up.
    */
   readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
   /** Called with the results of the preflight checks. Called again with the blocking findings if the run is refused after planning. */
@@ -76,7 +76,7 @@ export async function executeRun(
 ): Promise<RunOutcome> {
   const done = new AbortController();
   const stop = new AbortController();
-  // Each machine that is being waited for adds a listener, so the default limit is too low.
+  // Every machine that the run waits for adds an abort listener, which would exceed the default listener limit of Node.js.
   setMaxListeners(0, stop.signal);
   const onStop = () => stop.abort();
   if (options.stop.aborted) onStop();
@@ -113,7 +113,10 @@ export async function executeRun(
   }
 }
 
-/** A refused run is closed instead of paused, because it has nothing to resume and a paused run would block the next timer run. */
+/**
+ * Ends a run whose plan was refused. The run is not paused, because it has nothing to resume and a paused run would block the next
+ * scheduled run.
+ */
 async function closeRefusedRun({ verdict }: AdmissionRefusedError, context: RunContext, options: RunOptions): Promise<RunOutcome> {
   const blockers = verdict.kind === 'held' ? [] : verdict.findings.filter(isBlockingFinding);
   if (blockers.length > 0) options.onFindings(blockers, context.getClusterState());
@@ -130,7 +133,7 @@ function createLockLostPause(holder: string): PauseError {
   });
 }
 
-/** Journals why the run stopped, and reverts the changes that should not last through a pause. */
+/** Records in the journal why the run stopped, and reverts the temporary changes that must not stay in place during a pause. */
 async function handleInterruption(error: unknown, context: RunContext, journal: Journal): Promise<RunOutcome> {
   const inFlight = [...context.state().steps.values()].find((step) => step.status === 'in-flight');
   if (error instanceof ProcessStoppedError && (await isOwnNodeRebooting(error.step, context)))
@@ -156,8 +159,8 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
 }
 
 /**
- * Reverts the run's temporary changes and ends it. The cancel request and the resume marker stay on disk until then, so that a later
- * process can complete the cancellation, even after a reboot.
+ * Reverts the run's temporary changes and ends the run. The cancel request and the resume marker stay on disk until this is complete, so
+ * that a later process can finish an interrupted cancellation, even after a reboot.
  */
 async function finishCancellation(context: RunContext, refusal?: string): Promise<RunOutcome> {
   try {
@@ -178,7 +181,8 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
 }
 
 /**
- * Returns true if the local node is or may be shutting down for its reboot. Only then will another process continue the run automatically.
+ * Returns true if the local node may be shutting down because this run is rebooting it. Only in that case does the run resume
+ * automatically.
  */
 async function isOwnNodeRebooting({ id, kind, node }: Step, context: RunContext): Promise<boolean> {
   const { run, steps, bootId } = context.state();

@@ -1,4 +1,7 @@
-/** Records an attempt to start a run that is still waiting or was refused. No journal exists yet, so `proxroll status` reads this file. */
+/**
+ * Records a run that is still waiting to start or was refused. Such a run has no journal yet, so `proxroll status` reads this record
+ * instead.
+ */
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
@@ -25,7 +28,10 @@ const lastStartSchema = z.object({
 
 export type LastRunStartAttempt = Readonly<z.infer<typeof lastStartSchema>>;
 
-/** A full disk is ignored, because the reason is also in the log and the notification. */
+/**
+ * Saves the outcome of an attempt to start a run. A disk-full error is ignored, because the log and the notification report the same
+ * outcome.
+ */
 export async function saveLastStartAttempt(
   store: StateStore,
   state: LastRunStartAttempt['state'],
@@ -38,7 +44,10 @@ export async function saveLastStartAttempt(
   );
 }
 
-/** Returns `undefined` if the file is missing or damaged, which is safe because no decision depends on it. */
+/**
+ * Reads the last attempt to start a run. A missing or damaged file returns `undefined`, which is safe because no decision depends on the
+ * record.
+ */
 export async function readLastStartAttempt(store: StateStore): Promise<LastRunStartAttempt | undefined> {
   const text = await store.read(path);
   if (text === undefined) return undefined;

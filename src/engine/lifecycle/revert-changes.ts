@@ -13,10 +13,10 @@ import { toMachineFailure } from '../steps/failures.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 
 /**
- * Reverts as much as possible and ends the run. The last journal entry lists the changes that are still in place.
+ * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
  *
- * @param refused - The reason why the admission gate refused the run, if it was not cancelled by a user.
- * @throws ProcessStoppedError if this process is stopped first. The next process then finishes the job.
+ * @param refused - The reason why the run was not allowed to start. It is omitted if a user cancelled the run.
+ * @throws ProcessStoppedError if this process is stopped first. The next process then reverts the rest.
  */
 export async function revertAndAbandonRun(context: RunContext, refused?: string): Promise<void> {
   const { store } = context.runtime.ports;
@@ -33,7 +33,7 @@ export async function revertAndAbandonRun(context: RunContext, refused?: string)
   await removeResumeMarker(store);
 }
 
-/** Finished transient units would get in the way of the next run. Units that are still running are left alone. */
+/** Removes this run's finished transient systemd units, which would interfere with the next run. Units that are still running are kept. */
 async function removeFinishedUnits(context: RunContext): Promise<void> {
   const { run } = context.state();
   for (const node of context.getClusterState().nodes.filter((candidate) => candidate.host.answered)) {
@@ -56,7 +56,7 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
   }
 }
 
-/** Reverts only the given changes. Other guests of the same nodes stay where they are. */
+/** Reverts only the given temporary changes. Guests that are not named in these changes are not moved back. */
 export async function revertTemporaryChanges(changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
   const vmids = changes.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
   const steps = context.runtime.stages.nodes.planRevertSteps(changes).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));

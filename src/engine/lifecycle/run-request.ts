@@ -48,8 +48,8 @@ export async function deleteRunRequest(store: StateStore): Promise<void> {
 }
 
 /**
- * Deletes the request after a failed start unless a run is unfinished, so that its options do not apply to the next timer run. A failure is
- * passed to `warn` instead of being thrown, because it must not hide why the start failed.
+ * Deletes the saved command-line options after a failed start, so that they do not apply to the next scheduled run. The options are kept if
+ * a run is unfinished. An error is passed to `warn` instead of being thrown, because it must not hide why the start failed.
  */
 export async function deleteUnusedRunRequest(store: StateStore, warn: (text: string) => void): Promise<void> {
   try {

@@ -25,7 +25,7 @@ import { shouldReplanWithNewPackages, type FinishedMachineTurn } from '../journa
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
  *
- * @param planRun - Makes and journals the plan if the run has none yet, and throws if that plan is not admitted.
+ * @param planRun - Creates and journals the plan if the run has none yet. It throws if the plan is not allowed to run.
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the run must stop.
  */
 export async function runAllStages(
@@ -63,8 +63,8 @@ function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): bool
 }
 
 /**
- * Returns true if a guest that was still running after its shutdown request may have stopped by now, because the run has patched other
- * machines since.
+ * Returns true if a guest that was still running after its shutdown request may have stopped in the meantime. This is assumed if the run
+ * has patched other machines since the request.
  */
 function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
   if (!('askedAtMs' in change)) return false;
@@ -75,7 +75,7 @@ function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): bool
 async function refreshMachines(cluster: ClusterState, context: RunContext, forceRefresh: boolean): Promise<void> {
   const { runtime } = context;
   const { only, approved, waves } = context.state();
-  // An approved plan was made from fresh package lists, and refreshing them again could only invalidate it.
+  // The package lists are not refreshed for an approved plan, because it was made from fresh lists and newer ones could invalidate it.
   if (only.length > 0 || approved !== undefined) return;
   const planned = forceRefresh ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
   const steps =
@@ -120,7 +120,7 @@ export async function buildFullPlan(
   };
 }
 
-/** If a user selects a stage that has no machines configured, the plan says so. */
+/** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */
 function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): readonly SkippedMachine[] {
   return stages.later
     .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
@@ -135,7 +135,9 @@ export async function readMachinePatchStatuses(runtime: Runtime, cluster: Cluste
   );
 }
 
-/** Queries all later stages concurrently. A stage that fails is returned as skipped, with the reason. */
+/**
+ * Runs a query concurrently on all stages that follow the node stage. If the query fails for a stage, its result is the reason to skip it.
+ */
 export function queryMachineStages<T extends object>(
   runtime: Runtime,
   query: (stage: MachineStage) => Promise<T>,

@@ -1,4 +1,4 @@
-/** Starts or resumes a run: it consults the admission gate, takes the locks and writes the first journal entry. */
+/** Starts or resumes a run: checks whether the run is allowed, takes the locks and writes the first journal entry. */
 import { isDeepStrictEqual } from 'node:util';
 import { lockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
@@ -31,7 +31,7 @@ import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 
-/** The holder in a `busy` outcome if the lock on the state directory is taken, as opposed to the cluster lock. */
+/** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolder = 'another proxroll on this node';
 
 /**
@@ -79,13 +79,15 @@ function createBusyFinding(holder: string): Finding {
   return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `the cluster lock is held by ${holder}`, seen: '', next };
 }
 
-/** An interrupted run with a `stop` request is not cancelled yet, because it has to finish its current step first. */
+/**
+ * Returns true if the run should be cancelled right away. An interrupted run with a `stop` request has to finish its current step first.
+ */
 async function isCancelled(store: StateStore, { phase }: RunState): Promise<boolean> {
   const request = await readControlRequest(store);
   return request === 'cancel' || (request === 'stop' && phase === 'paused');
 }
 
-/** The options with which the run was started apply to the whole run, whatever options this process was given. */
+/** Applies the options that the run was originally started with, which override the options of the process that resumes it. */
 function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages }: RunState): Runtime {
   const adjusted = reboots === 'all' ? withRebootOnly(runtime) : runtime;
   return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictToStages(adjusted, stages);
@@ -97,7 +99,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
   const { run, snapshot: initialState, findings } = decision;
   if (decision.kind === 'blocked') {
-    // If another node has just started a run, that run is the cause of these findings. The result is then "busy" instead of "blocked".
+    // If another node has just started a run, that run is what made the checks fail, so the outcome is "busy" instead of "blocked".
     const wasFree = initialState.lock.known && initialState.lock.value === 'free';
     const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, lockHolderQuery);
     if (wasFree && currentHolder.known && currentHolder.value !== 'free')
@@ -146,7 +148,8 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
   if (!toCancel) assertKnownSteps(journal, runtime.stages);
   journal.listen(options.onEvent);
   await deleteUsedApproval(runtime, unfinished, options.trigger);
-  // Resuming a paused run clears the pause request. An interrupted run keeps its request, because it has not acted on it yet.
+  // Resuming a paused run clears the pause request. If the run was interrupted instead, the request is kept, because the run has not
+  // handled it yet.
   if (unfinished.phase === 'paused' && !toCancel) await clearControlRequest(store);
   let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
   try {
@@ -194,8 +197,10 @@ function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
 }
 
 /**
- * The lock is kept during the local node's reboot, so that no other run starts before it is back. If `work` throws, the lock is not
- * released either and expires by itself, because the last command, such as a reboot whose reply was lost, may still take effect.
+ * Runs `work` and then releases the cluster lock, with two exceptions:
+ *
+ * - If the local node is rebooting, the lock is kept so that no other run starts before the node is back.
+ * - If `work` throws, the lock is left to expire, because the last command (such as a reboot) may still take effect.
  */
 async function runThenReleaseLock(lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
   const outcome = await work();
@@ -235,9 +240,10 @@ async function acquireLockForNewRun(
 }
 
 /**
- * Waits for the cluster and its lock before a run resumes, for as long as a node may take to reboot and rejoin.
+ * Waits until the cluster is reachable and its lock is acquired, so that a run can resume. The timeout allows for a node to reboot and
+ * rejoin.
  *
- * @throws PauseError if they are still unavailable after that time.
+ * @throws PauseError if the cluster or the lock is still unavailable at the timeout.
  */
 async function waitForClusterAndLock(
   runtime: Runtime,

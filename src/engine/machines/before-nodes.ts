@@ -1,7 +1,9 @@
 /**
  * Avoids restarting a guest twice, once for its own updates and once for its node's reboot. Such a guest is upgraded before the nodes are
- * patched, restarts with its node, and is verified afterwards. A bad update would then be noticed late, so if several guests get the same
- * update, one of them is restarted and verified right away as a canary.
+ * patched, restarts with its node, and is verified afterwards.
+ *
+ * The drawback is that a bad update is noticed late. If several guests get the same update, one of them is therefore restarted and verified
+ * right away as a canary.
  */
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { getShortStepKind } from '../../model/plan/step.ts';
@@ -33,7 +35,8 @@ export function chooseGuestPatchModeBeforeNodes(
   early: readonly MachinePlan[],
   { verified, failed }: VerifiedAndFailedGuests,
 ): GuestPatchModeBeforeNodes {
-  // A plan saved by 0.3.0 or older is never split: it has no precheck step, and may include guests that can be rolled back.
+  // Plans saved by version 0.3.0 or older have no precheck step and may include guests that can be rolled back, so their guests are
+  // upgraded, restarted and verified in one go.
   if (machinePlan.precheck === undefined) return 'whole';
   const untried = new Set(listUpdates(machinePlan));
   for (const update of verified.flatMap(listUpdates)) untried.delete(update);
@@ -44,8 +47,8 @@ export function chooseGuestPatchModeBeforeNodes(
 }
 
 /**
- * Returns the guests that are patched before the nodes. Those that proxroll can restart come first, because they can be canaries for the
- * rest.
+ * Returns the guests that are patched before the nodes. Guests that proxroll can restart itself come first, so that they can test an update
+ * before the other guests get it.
  */
 export function selectGuestsPatchedBeforeNodes(machinePlans: readonly MachinePlan[]): readonly MachinePlan[] {
   const early = machinePlans.filter(({ beforeNodes }) => beforeNodes === true);
@@ -55,7 +58,9 @@ export function selectGuestsPatchedBeforeNodes(machinePlans: readonly MachinePla
   ];
 }
 
-/** Marks the guests that are patched before the nodes, and notes why any other guest restarts twice. */
+/**
+ * Marks the guests that are patched before the nodes. Each guest that still has to restart twice gets a note in the plan that explains why.
+ */
 export function scheduleGuestsAroundNodes(machines: readonly PlannedMachine[], { tracks }: Pick<Plan, 'tracks'>): readonly MachinePlan[] {
   const methods = new Map(tracks.flatMap(({ guests }) => guests.map(({ vmid, way }) => [vmid, way] as const)));
   const scheduled = machines.map((machine) => schedule(machine, methods));

@@ -1,4 +1,6 @@
-/** Handles a restart that turns out to be due only after a machine's upgrade, such as one that a package's script asks for. */
+/**
+ * Handles machines whose need for a restart only becomes known after the upgrade, for example because a package script requests a reboot.
+ */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { RunContext } from '../run-context.ts';
 import { catchAsSkipReason } from '../steps/failures.ts';
@@ -6,9 +8,9 @@ import { getMachineTurnSteps, isTurnReplanned } from './turn-steps.ts';
 import type { MachineStage } from '../runtime.ts';
 
 /**
- * Adds a restart to the turn if the machine asks for one and proxroll may restart it.
+ * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it.
  *
- * @returns whether the machine answered that no restart is due.
+ * @returns True if the machine confirmed that it needs no restart.
  */
 export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachineStage, context: RunContext): Promise<boolean> {
   const { node, lateRestart } = machinePlan;
@@ -17,7 +19,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
   if (lateRestart === undefined || isTurnReplanned(node, state) || hasRestBegun) return false;
   const reasons = await readReasons(machinePlan, stage, context);
-  // If the machine cannot be queried, the verification step deals with that. The machine is asked again after that step.
+  // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
   if ('why' in reasons) return false;
   if (reasons.length === 0) return true;
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });

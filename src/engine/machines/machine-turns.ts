@@ -18,13 +18,17 @@ import { toPauseReason, type PauseError, type PauseReason } from '../../model/ru
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
 
-/** Each stage runs before and after the nodes are patched. The first phase upgrades guests that their node's reboot will restart anyway. */
+/**
+ * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
+ * reboot will restart anyway.
+ */
 type StagePhase = 'before-nodes' | 'after-nodes';
 
 /**
- * Runs the turns of all machines in one stage and phase.
+ * Patches all machines that belong to this stage and phase.
  *
- * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. All running turns have ended by then.
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. The error is thrown only after work on all
+ * other machines has ended.
  */
 export async function runMachineTurns(stage: MachineStage, context: RunContext, phase: StagePhase): Promise<void> {
   const { plan, waves } = context.state();
@@ -58,9 +62,9 @@ export async function runMachineTurns(stage: MachineStage, context: RunContext, 
 }
 
 /**
- * Returns false if no new turn may start because a pause was requested.
+ * Returns whether patching of this machine may begin. It may not if a user has requested a pause.
  *
- * @throws PauseError once no other turn is running either.
+ * @throws PauseError if a pause was requested and no other machine is being patched.
  */
 async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, context: RunContext): Promise<boolean> {
   if (hasTurnBegun(node, context)) return true;
@@ -84,7 +88,7 @@ function pickNextMachine(
   const concurrency = getMachinePatchConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
   const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
-  // A machine that may be half patched comes first, and is finished no matter how many other machines have failed.
+  // A machine whose patching has already begun goes first, and is completed no matter how many other machines have failed.
   const begun = waiting.find(({ node }) => hasTurnBegun(node, context));
   const next = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
   if (next === undefined || running.length >= (begun === undefined ? concurrency : Math.max(1, concurrency))) return undefined;
@@ -96,7 +100,10 @@ function pickNextMachine(
   return [next, ...running].some(needsToBeAlone) || running.some(({ wave }) => wave !== next.wave) ? undefined : next;
 }
 
-/** Returns whether a machine is patched fully, partly or not at all in this phase. Once it has begun, its journaled steps decide. */
+/**
+ * Returns whether a machine is patched fully, partly or not at all in this phase. If patching has already begun, the answer is derived from
+ * the steps in the journal.
+ */
 function getTurnKind(
   machinePlan: MachinePlan,
   machinePlans: readonly MachinePlan[],
@@ -131,7 +138,7 @@ function isDoneInPhase({ node }: MachinePlan, phase: StagePhase, context: RunCon
   return getMachineTurnSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
-/** Machines that were skipped before their turn do not count as failed. */
+/** Lists the machines whose patching began and then failed. Machines that were skipped are not included. */
 function listFailedMachines(machinePlans: readonly MachinePlan[], context: RunContext): readonly string[] {
   const names = new Set(machinePlans.map(({ node }) => node).filter((name) => hasTurnBegun(name, context)));
   return context.state().nodesDone.flatMap(({ node, failed: isFailed }) => (isFailed === true && names.has(node) ? [node] : []));
@@ -157,7 +164,7 @@ async function runTurn(
   if (hasMachineUndoStarted(node, context)) return executeUndoSteps(node, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
-    // About 95 % of turns take no more than twice their usual time.
+    // The estimate is doubled, because about 95 % of machines take no more than twice their usual time.
     const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
     assertEnoughTimeForTurn(node, [{ what: 'based on typical step durations:', ms }], context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
@@ -173,7 +180,7 @@ async function runTurn(
   await context.record({ type: 'node.done', node, stage: stage.name, packages: set?.changes.length ?? 0, rebooted, left });
 }
 
-/** Stops at the first step that fails, which ends the machine's turn. */
+/** Executes one machine's steps in order, and stops at the first step that fails. */
 async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, context: RunContext): Promise<void> {
   let release: (() => void) | undefined;
   try {
@@ -193,7 +200,7 @@ function isRestart({ kind }: MachineStep): boolean {
 }
 
 /**
- * Executes a step. If it fails, the machine's turn ends and the run continues without it.
+ * Executes a step on a machine. If the step fails, the machine is marked as failed and the run continues with the other machines.
  *
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
  */
@@ -205,12 +212,15 @@ export async function executeMachineStep(step: MachineStep, context: RunContext)
   }
 }
 
-/** Returns true if the run has finished, given up on or skipped this machine. */
+/** Returns true if this machine has already been patched, has failed or was skipped in this run. */
 export function isMachineTurnOver(machine: string, context: RunContext): boolean {
   return context.state().nodesDone.some(({ node }) => node === machine);
 }
 
-/** Ends a failed turn. The machine's stage decides whether its changes are undone, and the run continues without it. */
+/**
+ * Handles a failed step on a machine. The machine's stage decides whether to undo its changes, and the run continues with the other
+ * machines.
+ */
 export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
   // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
   const reason = toPauseReason(draft, 'proxroll run');
@@ -233,7 +243,7 @@ export function hasMachineUndoStarted(machine: string, context: RunContext): boo
 }
 
 /**
- * Executes the machine's planned undo steps and ends its turn.
+ * Executes the undo steps that were planned for a failed machine, and then records the machine as finished.
  *
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
  */
@@ -255,7 +265,7 @@ function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | 
   return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
 }
 
-/** Reverts the temporary changes that were made for the machine, and records its turn as failed. */
+/** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
 async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext): Promise<void> {
   const { node } = step;
   const changes = context

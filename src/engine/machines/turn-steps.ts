@@ -1,4 +1,4 @@
-/** Reads the steps of a machine's turn from the journal, where they may differ from the plan. */
+/** Reads the steps that patch a machine from the journal. They may differ from the steps in the original plan. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getShortStepKind, type MachineStep } from '../../model/plan/step.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -6,7 +6,7 @@ import type { RunState } from '../journal/run-state.ts';
 export interface MachineTurnSteps {
   /** The steps up to the end of the upgrade. */
   readonly upgrade: readonly MachineStep[];
-  /** The steps from the restart on, or from where a restart would be. */
+  /** The steps that follow the upgrade, starting with the restart if there is one. */
   readonly rest: readonly MachineStep[];
 }
 
@@ -28,14 +28,14 @@ export function getMachineTurnSteps(machine: string, state: Pick<RunState, 'wave
   return { ...planned, rest: getWaveSteps(`after:${machine}`, state) ?? planned.rest };
 }
 
-/** Whether the rest of the turn was planned again after the upgrade. */
+/** Returns true if the machine's remaining steps were planned again after its upgrade. */
 export function isTurnReplanned(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return getWaveSteps(`after:${machine}`, state) !== undefined;
 }
 
 /**
- * Returns true if the guest's steps after its upgrade are deferred until the nodes are patched. Returns false if they were replanned to run
- * immediately, which happens when the precheck finds the guest broken.
+ * Returns true if the guest's restart and verification are deferred until the nodes are patched. They are not deferred if the health check
+ * after the upgrade found the guest broken.
  */
 export function isTurnSplitAroundNodeReboots(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return (

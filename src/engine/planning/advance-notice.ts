@@ -17,8 +17,9 @@ export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: numbe
 }
 
 /**
- * Start times are compared loosely. With `RandomizedDelaySec` the time changes after each boot and may cross midnight, and an hourly timer
- * should be announced only once a day.
+ * Returns true if two start times are close enough to count as the same scheduled run. The comparison is approximate, because
+ * `RandomizedDelaySec` shifts the time after each boot, possibly past midnight, and because an hourly timer should be announced only once a
+ * day.
  */
 export function isSameScheduledStart(firstMs: number, secondMs: number): boolean {
   return Math.abs(firstMs - secondMs) < 12 * hourMs || new Date(firstMs).toDateString() === new Date(secondMs).toDateString();

@@ -36,7 +36,7 @@ export async function readApproval(store: StateStore): Promise<PlanApproval | un
   return plan === undefined ? approval : { ...approval, digest: computePlanDigest(plan) };
 }
 
-/** Returns the approval together with its plan, as the admission gate needs it. */
+/** Returns the stored approval together with the plan that was approved. */
 export async function readApprovedPlan(store: StateStore): Promise<StoredPlanApproval | undefined> {
   const approval = await readApprovalFile(store);
   return approval === undefined
@@ -44,7 +44,7 @@ export async function readApprovedPlan(store: StateStore): Promise<StoredPlanApp
     : { digest: approval.digest, ...omitUndefined({ plan: await findPlanByDigest(store, approval.digest) }) };
 }
 
-/** Deletes the approval unless it was given later than `usedAtMs`, in which case it is meant for the next run. */
+/** Deletes the stored plan approval. An approval given after `usedAtMs` is kept, because it is meant for the next run. */
 export async function deleteApproval(store: StateStore, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
   const { atMs = 0 } = (await readApprovalFile(store)) ?? {};
   if (atMs <= usedAtMs) await store.remove(path);

@@ -1,4 +1,7 @@
-/** Makes the plan that a run will execute, and journals it only if the admission gate admits it. The caller holds the cluster lock. */
+/**
+ * Creates the plan that a run will execute, and writes it to the journal only if `admitRun` allows it. The caller must hold the cluster
+ * lock.
+ */
 import assert from 'node:assert/strict';
 import {
   admitRun,
@@ -21,7 +24,7 @@ import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, 
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 
-/** The run has started, but `admitRun` refused its plan. It has only refreshed package lists so far, so it is ended instead of paused. */
+/** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class AdmissionRefusedError extends Error {
   override readonly name = 'AdmissionRefusedError';
   constructor(readonly verdict: Extract<AdmissionVerdict, { kind: 'blocked' | 'held' }>) {
@@ -59,8 +62,8 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
 }
 
 /**
- * Deletes the approval that a resumed run has already used, because an approval is valid for one run only. It still exists if the previous
- * process was killed right after journaling the plan.
+ * Deletes the plan approval that a resumed run has already used, because an approval is valid for one run only. The approval is left over
+ * if the previous process was killed right after it wrote the plan to the journal.
  */
 export async function deleteUsedApproval(runtime: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
   if (state.plan !== undefined && usesApproval(runtime, state, trigger))

@@ -27,7 +27,8 @@ export async function refreshPackageLists(
   const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
   const machines = others.flatMap(getStageResultsOrEmpty);
   if (nodes.length + machines.length > 0) onBegin(nodes.length + machines.length);
-  // A failed refresh is a blocker on a node, where it would pause the run, but only a warning on other machines, which would be skipped.
+  // A failed refresh blocks the run if it happens on a node. On any other machine it is only a warning, because the run can skip that
+  // machine.
   const refreshing = [
     ...nodes.map((target) => refreshOneMachine(target, 'blocker', runtime)),
     ...machines.map((target) => refreshOneMachine(target, 'warning', runtime)),
@@ -35,7 +36,9 @@ export async function refreshPackageLists(
   return (await Promise.all(refreshing)).flat();
 }
 
-/** `severity` applies to permanent failures. A transient failure is always just a warning. */
+/**
+ * Refreshes one machine's package lists. A permanent failure is reported with the given `severity`, and a transient failure as a warning.
+ */
 async function refreshOneMachine(
   { on, refresh }: PackageListRefresh,
   severity: Finding['severity'],

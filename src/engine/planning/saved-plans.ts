@@ -36,7 +36,7 @@ export async function findPlanByDigest(store: StateStore, digest: string): Promi
   const newestFirst = [...(await store.list('plans'))].reverse();
   const named = newestFirst.find((name) => name.endsWith(`-${digest}.json`));
   if (named !== undefined) return (await readPlan(store, named))?.plan;
-  // A plan that was saved by 0.3.0 or earlier has that release's digest in its file name.
+  // Version 0.3.0 and earlier put a differently computed digest in the file name, so the digest is recomputed from each saved plan.
   for (const name of newestFirst) {
     const plan = (await readPlan(store, name))?.plan;
     if (plan !== undefined && computePlanDigest(plan) === digest) return plan;

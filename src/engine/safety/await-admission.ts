@@ -1,6 +1,6 @@
 /**
- * Checks whether a new run may start, and waits while `admitRun` reports blockers that may clear. No run exists yet, so a refusal leaves no
- * journal. Passing does not allow changes yet: the check is repeated after planning, under the cluster lock.
+ * Checks whether a new run may start, and waits while temporary problems block it. No journal is written yet. Passing this check does not
+ * allow any changes, because the check is repeated under the cluster lock once the plan exists.
  */
 import {
   admitRun,
@@ -38,7 +38,7 @@ interface Observation {
 }
 
 export type RunStartDecision =
-  /** `approved` is the digest of the approved or requested plan that the run must follow, if there is one. */
+  /** The run may begin. If it must follow an approved or explicitly requested plan, `approved` is the digest of that plan. */
   | ({ readonly kind: 'begin'; readonly approved: string | undefined } & Observation)
   | ({ readonly kind: 'blocked' } & Observation)
   | { readonly kind: 'held'; readonly hold: ClusterHold }
@@ -65,7 +65,7 @@ export async function waitForAdmission(runtime: Runtime, options: RunOptions): P
     return admitRun({ trigger, config: runtime.config, wait, ...facts });
   };
 
-  // A request to pause or cancel that is left from an earlier run is not meant for this start.
+  // A pause or cancel request left over from an earlier run must not affect this run.
   if (trigger.kind === 'timer') await clearControlRequest(store);
   let observation = await observe(runtime, options);
   for (;;) {
@@ -85,7 +85,7 @@ export async function waitForAdmission(runtime: Runtime, options: RunOptions): P
       await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings);
       options.onWait?.(verdict.findings, verdict.remainingMs);
     }
-    // If a blocker appeared only during planning, each retry refreshes all package lists, so it uses the longest interval.
+    // A problem that was found during planning can only be rechecked by refreshing all package lists, so the longest interval is used.
     const intervalMs = observation.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
     await sleepUnlessCancelled(runtime, Math.min(verdict.remainingMs, intervalMs), options.stop);
     if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
@@ -108,7 +108,7 @@ async function observe(runtime: Runtime, { only }: RunOptions): Promise<Observat
   return { run, snapshot: cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, { run, only }) };
 }
 
-/** A node that is busy with a backup may fail to respond once. The previous findings are then reused, and they still block. */
+/** Repeats the preflight checks. If a node fails to respond, for example during a backup, the previous blocking results are kept. */
 async function observeAgain(runtime: Runtime, options: RunOptions, previous: Observation): Promise<Observation> {
   try {
     return await observe(runtime, options);
@@ -118,7 +118,9 @@ async function observeAgain(runtime: Runtime, options: RunOptions, previous: Obs
   }
 }
 
-/** The plan is saved so that an operator can approve it with the digest that the refusal mentions. */
+/**
+ * Repeats the checks with a fresh plan. The plan is saved, so that an operator can approve it by the digest shown in the refusal message.
+ */
 async function observeWithPlan(runtime: Runtime, { only }: RunOptions, { run, snapshot: stale }: Observation): Promise<Observation> {
   const refreshFailures = await refreshPackageLists(runtime, stale, only, () => undefined);
   const cluster = await runtime.stages.nodes.discover(runtime);

@@ -7,14 +7,14 @@ import { clusterHoldPath, findActiveHold, type ClusterHold } from '../../model/c
 import type { Clock } from '../../ports/clock.ts';
 import type { Runtime } from '../runtime.ts';
 
-/** An unreadable hold file counts as a hold, to be safe. */
+/** Returns the active cluster-wide hold, if any. To be safe, an unreadable hold file is treated as an active hold. */
 export async function readClusterHold(localShell: HostShell, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
   const files = await tryQuery(localShell, holdFilesQuery([clusterHoldPath]));
   const hold = files.known ? findActiveHold(files.value, clock.now()) : { path: clusterHoldPath, text: `it cannot be read: ${files.why}` };
   return hold === 'none' ? undefined : { known: true, ...hold };
 }
 
-/** The cluster hold affects only the timer, so other starts skip reading it. */
+/** Reads the cluster-wide hold if the timer started this run. The hold does not apply to runs that are started manually. */
 export async function readClusterHoldIfTimer(trigger: RunTrigger, { ports: { shell, clock } }: Runtime): Promise<ClusterHold | undefined> {
   return trigger.kind === 'timer' ? readClusterHold({ shell, host: { name: 'this node', own: true } }, clock) : undefined;
 }

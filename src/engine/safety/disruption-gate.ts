@@ -1,4 +1,7 @@
-/** Checks that nothing depends on a machine before a step takes it down. The step executor calls this, so that no stage can skip it. */
+/**
+ * Checks that nothing depends on a machine before a step takes the machine down. The check is part of the step executor, so that no stage
+ * can bypass it.
+ */
 import { assessMachineDowntime, type MachineDependency } from '../../gates/disruption.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { StepRecoveryData } from '../../model/run/event.ts';
@@ -13,7 +16,7 @@ import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.
 
 const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'shut-guests', 'roll-back']);
 
-/** How long to wait for dependencies to clear. It is enough for another node to reboot or for a name server to restart. */
+/** How long to wait until nothing depends on the machine. Ten minutes are enough for another node to reboot or a DNS server to restart. */
 const timeoutMs = 10 * 60_000;
 const pollMs = 5000;
 const warnAfterMs = 30_000;
@@ -23,10 +26,10 @@ export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
 }
 
 /**
- * Returns once nothing depends on the step's machine any more.
+ * Waits until nothing depends on the machine that the step will take down.
  *
- * @throws PauseError if something depends on it and waiting does not help.
- * @throws ProcessStoppedError if the process is stopped while it waits.
+ * @throws PauseError if a dependency is permanent or outlasts the timeout.
+ * @throws ProcessStoppedError if the process is stopped during the wait.
  * @throws StepNotStartedError if the dependencies cannot be read right now.
  */
 export async function waitForDisruptionGate(

@@ -12,7 +12,7 @@ const maxAgeMs = 15_000;
 
 export interface FinalHealthCheckResult {
   readonly after: PostRunGuestCheck | undefined;
-  /** Everything that is down, unreachable or in an unknown state. `after` and the run's temporary changes have the details. */
+  /** The machines that are down, unreachable or in an unknown state. For details, see the `after` field and the run's temporary changes. */
   readonly unhealthy: readonly HealthProblem[];
 }
 

@@ -50,8 +50,8 @@ export async function probeGuest(
     });
   const checks = probes.flatMap((text) => parseServiceCheck(text) ?? []);
   if (checks.length === 0) return { results };
-  // The address is read inside the guest, because DHCP may have changed it. Running a command there is allowed, because only guests that
-  // are configured for patching have checks.
+  // The IP address is read from inside the guest, because DHCP may have changed it. Running a command in the guest is acceptable, because
+  // service checks exist only for guests that the administrator has configured for patching.
   const { ssh } = getMachineSshTarget(config, { node: title, guest: { kind, vmid } });
   const host = { name: title, own: false, ...omitUndefined({ ssh }), through: { node: context.hosts.get(node), kind, vmid } };
   const [address = lastAddress ?? ssh?.address] = valueOrDefault(await tryQuery({ shell: ports.shell, host }, globalIpAddressesQuery), []);

@@ -1,4 +1,6 @@
-/** Records which health probes each guest passes before it is restarted, and makes the run wait until it passes them again. */
+/**
+ * Records which health probes each guest passes before its restart, and makes the run wait until the guest passes the same probes again.
+ */
 import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
 import { formatShortList, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -29,8 +31,8 @@ const baselineTimeoutMs = 2 * 60_000;
 const warnAfterMs = 2 * 60_000;
 
 /**
- * Probes the guests and journals the results. A guest that was already probed for this `turn` is skipped, because after a resume it may
- * have restarted already.
+ * Probes the guests before their restart and journals the results as a baseline. A guest that already has a baseline is skipped, because it
+ * may have restarted before the run was resumed.
  *
  * @param turn - The name of the node or machine whose update restarts the guests.
  * @throws PauseError if a guest's node cannot be queried.
@@ -66,9 +68,10 @@ function getBaselines(turn: string, context: RunContext): readonly GuestHealthBa
 }
 
 /**
- * Waits until the guests of this turn respond as they did before.
+ * Waits until the guests that were restarted while patching a node or machine pass the same health probes as before.
  *
- * @throws PauseError if they do not, or if a user asks for a pause.
+ * @param turn - The name of that node or machine.
+ * @throws PauseError if the guests do not recover in time, or if a user asks for a pause.
  * @throws CancelRequestedError if a user cancels the run.
  */
 export async function waitForRestartedGuestsOrPause(turn: string, context: RunContext): Promise<void> {
@@ -98,7 +101,10 @@ export async function waitForRestartedGuestsOrPause(turn: string, context: RunCo
   });
 }
 
-/** Omits guests in which no probe succeeded before, and guests whose own turn has already reported a failure. */
+/**
+ * Lists the guests that must recover after a restart. A guest is omitted if it passed no probe before, or if its own update has already
+ * failed.
+ */
 export function toGuestRecoveryTargets(baselines: readonly GuestHealthBaseline[], context: RunContext): readonly RecoveryProbeTarget[] {
   const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
   return baselines

@@ -1,4 +1,4 @@
-/** Checks whether there is enough time for another machine's turn, within the maintenance window and the run's own time limit. */
+/** Checks whether another machine can be patched before the maintenance window closes and before the run reaches its time limit. */
 import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -15,9 +15,9 @@ export interface TurnTimeEstimate {
 }
 
 /**
- * Checks that the turn would end in time.
+ * Checks that there is enough time left to patch the machine.
  *
- * @throws PauseError with the code `window.closed` or `run.deadline` if it would not.
+ * @throws PauseError with the code `window.closed` or `run.deadline` if there is not.
  */
 export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTimeEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;

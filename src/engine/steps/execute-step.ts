@@ -1,6 +1,6 @@
 /**
- * Executes one step: it journals the start, runs the handler, waits until the goal is reached, and journals the end. A step that an earlier
- * process left in flight is probed first, and is run again only if it clearly did not take effect.
+ * Executes one step: journals the start, runs the handler, waits until the step's goal is reached, and journals the end. If an earlier
+ * process was interrupted during the step, the step is repeated only if a probe shows that it did not take effect.
  */
 import type { StepRecoveryData } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -123,7 +123,10 @@ async function tryRun(
   }
 }
 
-/** Probes until the step's goal is reached. It also probes after a failed attempt, which may have succeeded behind a broken connection. */
+/**
+ * Polls until the step's goal is reached. This is done even after a failed attempt, because the command may have succeeded although its
+ * connection broke.
+ */
 async function pollUntilSettled(
   execution: StepExecution,
   memo: StepRecoveryData,
@@ -158,13 +161,13 @@ async function pollUntilSettled(
       assertReachableAtDeadline(execution, end, result.error);
       last = { seen: result.error.message };
     }
-    // The waiting time is derived from the original deadline, because an extended one would keep resetting the backoff.
+    // The elapsed time is computed from the step's original deadline, because using an extended deadline would keep resetting the backoff.
     const waitedMs = clock.elapsed() - (untilMs - limits.deadlineMs);
     await sleepOrTimeOut(execution, end, last, afterMs ?? getPollIntervalMs(waitedMs, getPollMs(handler)));
   }
 }
 
-/** Probes a step that was left in flight until the result is a clear yes or no. */
+/** Polls a step that an earlier process left unfinished, until it is clear whether the step took effect. */
 async function pollUntilAnswered(execution: StepExecution, memo: StepRecoveryData, untilMs: number): Promise<StepProbeResult> {
   const beganMs = execution.context.runtime.ports.clock.elapsed();
   let warning: WarningEvent | undefined;
@@ -200,7 +203,7 @@ async function readMemoWithRetries(
         if (!isTransientError(error)) throw error;
         wasUnreachable = true;
         slowness.noteFailure(error);
-        // The step has not started yet, so a timeout is blamed on the unreachable host.
+        // The step has not started yet, so a timeout is reported as an unreachable host and not as a failed step.
         assertReachableAtDeadline(execution, untilMs(), error, `, before ${step.id}`);
         await sleepOrTimeOut(execution, untilMs(), { seen: error.message });
       }
@@ -262,9 +265,9 @@ function assertWithinSilenceLimit({ step, limits, context }: StepExecution, last
 }
 
 /**
- * If a step times out while its machine is unreachable, the pause names that as the cause instead of the step's own timeout message.
+ * Reports a step timeout as an unreachable machine if that is the real cause, instead of using the step's own timeout message.
  *
- * @throws PauseError
+ * @throws PauseError if the deadline has passed and the machine is unreachable.
  */
 function assertReachableAtDeadline(
   { step, limits, context }: StepExecution,
@@ -274,7 +277,8 @@ function assertReachableAtDeadline(
 ): void {
   if (context.runtime.ports.clock.elapsed() < untilMs) return;
   const host = getUnresponsiveHostName(error);
-  // If the guest's node is unreachable, the pause blames the node, so that the guest's update is not treated as failed and undone.
+  // If the guest's node is unreachable, the pause is attributed to the node. Otherwise the guest's update would count as failed and be
+  // undone.
   if (isMachineStep(step) && step.guest !== undefined && host !== undefined && host !== step.node)
     throw createUnresponsiveHostPause(host, error, when);
   if (limits.silenceMs !== undefined && error instanceof ShellError) throw createUnresponsiveHostPause(step.node, error, when);

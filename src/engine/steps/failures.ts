@@ -1,4 +1,4 @@
-/** Decides what an error means: the run pauses, a single machine is skipped, or it is a bug. */
+/** Decides how an error is handled: by pausing the run, by skipping one machine, or by reporting a bug. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getPauseTraits, PauseError, type PauseReason } from '../../model/run/pause.ts';
@@ -35,7 +35,7 @@ function createStoppedPause(seen: string): PauseError {
 
 function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime }: RunContext): string {
   if (getStepHandler(step, runtime.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
-  // The reboot step may still have been waiting for its checks.
+  // The message is conditional, because the reboot step may have been stopped during its checks, before it sent the reboot command.
   if (kind === 'reboot') return `it is in step ${id}; if the reboot was already requested, it will still happen`;
   return `it is in step ${id}; running tasks will finish, and no new ones are started`;
 }
@@ -61,7 +61,10 @@ export async function catchAsSkipReason<T>(
   }
 }
 
-/** Converts any error, even a bug, to the pause that ends one machine's turn. Errors that affect the whole run are rethrown. */
+/**
+ * Converts any error, even an unexpected one, to a `PauseError` that fails only this machine. Errors that affect the whole run are
+ * rethrown.
+ */
 export function toMachineFailure(machine: string, error: unknown, context: RunContext): PauseError {
   if (affectsWholeRun(error)) throw error;
   const pause =

@@ -4,14 +4,14 @@ import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
 import { hostReachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
 
-/** The warning comes from a timer, because a single query can hang for minutes on an overloaded machine. */
+/** The delay before the warning. A timer triggers the warning, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;
 
 export interface SlowStepStartWatch {
   noteFailure(error: Error): void;
-  /** Stops the watch and withdraws its warning. */
+  /** Call this when the machine has responded. It stops the timer and retracts the warning if one was issued. */
   answered(): Promise<void>;
-  /** Stops the watch and leaves its warning in place. */
+  /** Stops the timer without retracting a warning that was already issued. */
   stop(): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export function watchForSlowStepStart({ node }: Step, context: RunContext): Slow
     warning = { type: 'warned', subject: node, what, next: `check the load and the console of ${node}` };
     await context.record(warning);
   });
-  // A failure to write the journal is thrown by `stop`.
+  // This only prevents an unhandled rejection. If writing the warning to the journal fails, `stop` rethrows the error.
   warned.catch(() => undefined);
   const stop = async () => {
     timer.abort('stopped');

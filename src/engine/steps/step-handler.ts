@@ -17,8 +17,9 @@ export interface StepHandler<S, R extends StepRecoveryData = StepRecoveryData> {
   /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
   remember?(step: S, context: RunContext): Promise<R>;
   /**
-   * Reports what currently depends on the machine, or nothing if the machine has already restarted. Before each attempt, the executor uses
-   * the result to decide whether the machine may be taken down. Steps that reboot, restart, shut down or roll back must implement it.
+   * Lists what currently depends on the machine. The list is empty if the machine has already restarted. The executor calls this before
+   * each attempt to decide whether the machine may be taken down, so every step that reboots, restarts, shuts down or rolls back must
+   * implement it.
    */
   dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]>;
   /**
@@ -49,14 +50,15 @@ export interface StepHandler<S, R extends StepRecoveryData = StepRecoveryData> {
 export interface PendingStepStatus {
   readonly seen: string;
   readonly next?: string;
-  /** If the step gives up in this state, this code replaces the one from `onTimeout`. */
+  /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
 }
 
 export type StepProbeResult =
   | { readonly yes: true; readonly detail?: string; readonly kernel?: string; readonly managed?: readonly HaManagedGuest[] }
   /**
-   * The goal is not reached yet. `alsoMs` extends the timeout for something that finishes by itself, and `afterMs` delays the next probe.
+   * The step's goal is not reached yet. `alsoMs` extends the timeout, for an operation that is expected to finish on its own. `afterMs`
+   * delays the next probe.
    */
   | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
   /** The step failed with a transient error, and should be retried after `afterMs` if it has attempts left. */

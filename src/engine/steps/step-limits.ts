@@ -22,7 +22,10 @@ export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedS
   return handler === undefined ? undefined : { handler, traits: handler.traits };
 }
 
-/** An unknown step is a bug here, because `assertKnownSteps` has already checked the steps of a resumed journal. */
+/**
+ * Returns the step's handler, and throws if there is none. A missing handler is a bug, because unknown steps are rejected when a run is
+ * resumed.
+ */
 export function getStepHandler(step: Step, stages: Stages): ResolvedStepHandler {
   const resolved = findStepHandler(step, stages);
   if (resolved === undefined) throw new Error(`no stage knows how to do ${step.id}`);

@@ -1,10 +1,13 @@
-/** Classifies errors as transient: a host did not respond, or its response made no sense. Any other error is a pause or a bug. */
+/**
+ * Identifies transient errors, which are worth retrying: a host did not respond, or its response could not be parsed. Any other error
+ * pauses the run or is a bug.
+ */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 
-/** A step could not read something that it needs. The message says what and why. */
+/** Thrown if a step cannot read data that it needs. The message names the data and the cause. */
 export class UnreadableStateError extends Error {
   override readonly name = 'UnreadableStateError';
 }

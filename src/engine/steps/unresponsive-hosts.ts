@@ -1,4 +1,7 @@
-/** Builds the warnings and pauses for hosts that stop responding, and limits how long a stopping run waits for them. */
+/**
+ * Builds the warnings and pause errors for hosts that stop responding. It also limits how long proxroll waits for such hosts when it shuts
+ * down.
+ */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import type { RunEvent } from '../../model/run/event.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -19,7 +22,7 @@ export function createUnresponsiveHostPause(host: string, error: Error, suffix: 
   return new PauseError('host.silent', { what: `${what}${suffix}`, seen: error.message, next: (retry) => `${next}, then: ${retry}` });
 }
 
-/** Returns the host that caused the error. If a guest could not be reached through its node, that is the node. */
+/** Returns the name of the host that caused the error. If a guest was unreachable because of its node, the node's name is returned. */
 export function getUnresponsiveHostName(error: unknown): string | undefined {
   if (error instanceof ShellError) return getUnresponsiveHostName(error.cause) ?? error.host;
   return error instanceof CommandFailedError || error instanceof UnparsableOutputError ? error.host : undefined;
@@ -80,12 +83,12 @@ function describeHostFailure(host: string, error: Error): readonly [what: string
   return [`${host} returned an unexpected response`, `check ${host}`];
 }
 
-/** A query may take this much longer after the process was asked to stop. */
+/** How long a running query may continue after the process was asked to stop. */
 const graceMs = 10_000;
 
 /**
- * Aborts read-only commands shortly after the process is asked to stop, because a hung node would use up the two minutes that systemd
- * allows the service for stopping. Commands that change something are always awaited, because their outcome would otherwise be unknown.
+ * Wraps a shell so that read-only commands are aborted shortly after the process is asked to stop. Otherwise a hung node could use up
+ * systemd's two-minute stop timeout. Commands that change something are never aborted, because their outcome would then be unknown.
  */
 export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Clock): Shell {
   // All queries share one abort listener, because dozens of nodes are queried at once.

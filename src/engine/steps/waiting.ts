@@ -1,4 +1,4 @@
-/** Implements the run's waiting: poll intervals, early wake-up when remote work ends, and retries while the cluster is not ready. */
+/** Helpers for waiting during a run: poll intervals, early wake-up when a remote job ends, and retries while the cluster is not ready. */
 import { formatDuration } from '../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { Clock } from '../../ports/clock.ts';
@@ -14,7 +14,7 @@ export function getPollIntervalMs(waitedMs: number, pollMs: number, maxMs = 10_0
   return Math.max(pollMs, Math.min(Math.round(waitedMs / 30), maxMs));
 }
 
-/** The background work that is being watched on hosts, keyed by `HOST WORK`. */
+/** The remote background jobs that are being watched. Each key is the host name and the job name, separated by a space. */
 export type RemoteWorkWatches = Map<string, CompletionWatch>;
 
 export interface RemoteWorkWaitContext {
@@ -23,14 +23,17 @@ export interface RemoteWorkWaitContext {
   readonly stop: AbortSignal;
 }
 
-/** `not-yet` means that the wait timed out. `cannot` means that the host cannot report completion, so it is not asked again. */
+/**
+ * The result of waiting for a remote job. `not-yet` means that the wait timed out. `cannot` means that the host does not support waiting
+ * for the job, so the wait is not tried again.
+ */
 export type RemoteWorkWaitResult = 'ended' | 'not-yet' | 'cannot';
 
 interface CompletionWatch {
   readonly host: string;
-  /** Resolves when the work has ended, and otherwise never settles. */
+  /** Resolves when the remote job ends. The promise never rejects. */
   readonly end: Promise<void>;
-  /** `reported` means that the end of the work has already cut one sleep short. Later sleeps last their full interval. */
+  /** `ended` becomes `reported` once the end of the job has woken up a sleep, so that later sleeps are not cut short as well. */
   state: 'pending' | 'ended' | 'reported';
 }
 
@@ -38,10 +41,10 @@ interface CompletionWatch {
 const maxWatchesPerHost = 4;
 
 /**
- * Asks the host to report when some work ends, so that a sleep can be cut short. If the host cannot do that, normal polling applies.
+ * Starts watching a background job on a host, so that a polling loop can wake up as soon as the job ends. If the host does not support
+ * this, the loop polls at its normal interval.
  *
- * @param wait - Blocks until the work ends on the host, or times out. It is not called while an earlier call is pending, and it must not
- * reject.
+ * @param wait - Blocks until the job ends or a timeout expires. It is not called while an earlier call is pending, and it must not reject.
  */
 export function watchRemoteWork(
   host: string,
@@ -111,7 +114,7 @@ export interface RetryOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly stop: AbortSignal;
-  /** Says what is blocked while the retries last, such as `cannot lock the cluster`. */
+  /** Describes the operation that keeps failing, such as `cannot lock the cluster`. */
   readonly what: string;
   readonly next: string;
   /** Called once if the retries last long enough to be worth reporting. */

@@ -2,10 +2,10 @@
 
 /** One row of `dkms status`. */
 export interface DkmsBuild {
-  /** The name that DKMS uses, which need not be that of a kernel module. */
+  /** The DKMS package name, which may differ from the name of the kernel module. */
   readonly name: string;
   readonly version: string;
-  /** Missing if the source is registered but not built for any kernel. */
+  /** The kernel that the module was built for. It is undefined if the source is registered but not built for any kernel. */
   readonly kernel?: string;
   /** True if the kernel can load the module. False if it is only built, or if DKMS finds its files missing or changed. */
   readonly installed: boolean;
@@ -13,7 +13,7 @@ export interface DkmsBuild {
 
 export interface DkmsFacts {
   readonly builds: readonly DkmsBuild[];
-  /** The kernel modules that DKMS has built, named like their files. */
+  /** The kernel modules that DKMS has built. `module` is the name of the module's file. */
   readonly modules: readonly { readonly dkmsName: string; readonly module: string }[];
   /** The loaded modules that were built outside the kernel's source tree, as all DKMS modules are. */
   readonly loaded: readonly string[];

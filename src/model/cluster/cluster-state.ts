@@ -17,15 +17,15 @@ export interface ClusterState {
   /** The guests are sorted by VMID. */
   readonly guests: QueryResult<readonly GuestFacts[]>;
   readonly storages: QueryResult<readonly StorageFacts[]>;
-  /** Backups are listed only if `backups.newest` is set, and only until a recent one has been found for every guest. */
+  /**
+   * The backups found on storages. Storages are queried only if `backups.newest` is set, and querying stops once every guest has a recent
+   * backup.
+   */
   readonly backupListings?: readonly BackupListing[];
   readonly ha: QueryResult<HaFacts>;
   readonly tasks: QueryResult<readonly TaskFacts[]>;
   readonly ceph: QueryResult<CephFacts>;
-  /**
-   * The cluster's resource mappings. Like `networkNodes`, `storageServers` and `serverLocations`, this is missing if there was nothing
-   * to read.
-   */
+  /** The cluster's resource mappings. This field is undefined if there were no mappings to read. */
   readonly mappings?: QueryResult<readonly ResourceMappingFacts[]>;
   /** Maps each SDN network that is restricted to some nodes to the names of those nodes. */
   readonly networkNodes?: Readonly<Record<string, readonly string[]>>;
@@ -60,7 +60,9 @@ export type ClusterMembership =
       readonly kind: 'cluster';
       readonly name: string;
       readonly quorum: QueryResult<QuorumFacts>;
-      /** Set if the local node has had no contact with its cluster since it booted. The text explains why the members are unknown. */
+      /**
+       * Set if the local node has had no contact with the cluster since booting. The value explains why the cluster's members are unknown.
+       */
       readonly unheard?: string;
     };
 
@@ -93,10 +95,10 @@ export interface StorageFacts {
   readonly storage: string;
   readonly plugin: string;
   readonly shared: boolean;
-  /** Also false if the node reports nothing about the storage. */
+  /** True if the storage is available on the node. It is false if the node reports no status for the storage. */
   readonly available: boolean;
   readonly content: readonly string[];
-  /** The capacity is missing if the node has not broadcast it. */
+  /** The storage's total and free space. It is undefined if the node has not reported them. */
   readonly room?: { readonly totalBytes: number; readonly freeBytes: number };
 }
 
@@ -148,12 +150,15 @@ export type HaRule =
       readonly id: string;
       readonly services: readonly string[];
       readonly nodes: readonly string[];
-      /** The HA manager prefers the available nodes with the highest priority. This is missing if no node has a priority. */
+      /** The priority of each node, if any is set. The HA manager prefers the available nodes with the highest priority. */
       readonly priorities?: Readonly<Record<string, number>>;
       /** If true (`restricted` in a group), the services never run on other nodes. Otherwise other nodes are the last resort. */
       readonly strict: boolean;
     }
-  /** The services are kept together on one node (`positive`) or on separate nodes (`negative`). The HA manager never violates this. */
+  /**
+   * A rule that keeps services together on one node (`positive`) or on separate nodes (`negative`). The HA manager never violates such a
+   * rule.
+   */
   | {
       readonly kind: 'resource-affinity';
       readonly id: string;
@@ -166,7 +171,7 @@ export type CephFacts =
   | {
       readonly kind: 'present';
       readonly health: string;
-      /** Codes of the raised health checks that are not muted. */
+      /** The codes of the active Ceph health checks, excluding muted ones. */
       readonly checks: readonly string[];
       /** The codes in `checks` that have error severity. This and the other optional fields are missing in data saved by older releases. */
       readonly errors?: readonly string[];

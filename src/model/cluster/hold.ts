@@ -8,7 +8,7 @@ export const nodeHoldPath = '/etc/proxroll/hold';
 /** While this file exists on the node that runs proxroll, the timer starts no runs. */
 export const clusterHoldPath = '/etc/proxroll/maintenance';
 
-/** The files that proxroll writes itself. */
+/** The paths of the hold files that proxroll itself writes. */
 export type HoldPath = typeof nodeHoldPath | typeof clusterHoldPath;
 
 export interface HoldRequest {
@@ -37,7 +37,7 @@ export function formatHoldSummary(text: string): string {
   return parseHoldExpiry(text) === 'strange' ? `${words} (not a valid date, so the hold does not expire)` : words;
 }
 
-/** Includes the UTC offset, as in `2026-12-01T06:00+01:00`, so that all nodes read it as the same moment. */
+/** Formats a time with its UTC offset, as in `2026-12-01T06:00+01:00`, so that nodes in different time zones agree on it. */
 function formatTimeWithOffset(ms: number): string {
   const minutes = -new Date(ms).getTimezoneOffset();
   const pad2 = (value: number) => String(Math.floor(value)).padStart(2, '0');

@@ -1,5 +1,6 @@
 /**
- * The facts collected about one node. Optional fields are missing if they were not needed, and in cluster states saved by older releases.
+ * Defines the data that is collected about one node. An optional field is undefined if it was not queried or if an older release saved the
+ * data.
  */
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
@@ -44,11 +45,11 @@ export interface HostFacts {
   readonly bootOnce?: QueryResult<BootOnceSupport>;
   /** Missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
-  /** These facts are collected only if the configuration allows soft reboots or quick boots. */
+  /** Data about support for soft reboots and kexec. It is collected only if the configuration allows one of these reboot methods. */
   readonly fastRestarts?: FastRebootFacts;
   /** The packages listed in `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */
   readonly rebootRequired: QueryResult<readonly string[]>;
-  /** Packages installed since the last boot that take effect with the next one, sorted. */
+  /** The sorted names of the packages that were installed since the last boot and need a reboot to take effect. */
   readonly changedSinceBoot?: QueryResult<readonly string[]>;
   /** The result of needrestart, if it is installed. */
   readonly restarts?: QueryResult<NeedrestartFacts>;
@@ -57,10 +58,7 @@ export interface HostFacts {
   readonly unattended?: QueryResult<boolean>;
   /** The backups that this node has made or attempted. */
   readonly backups?: QueryResult<readonly BackupAttempt[]>;
-  /**
-   * The guests that were created or destroyed on this node. Missing if there are none, or if the task list is unreadable (`backups` is
-   * then unknown).
-   */
+  /** The guests that were created or destroyed on this node. It is undefined if there are none or if the node's task list is unreadable. */
   readonly vmidChanges?: readonly GuestCreationOrRemoval[];
   /** The running tasks of a Proxmox Backup Server installed on this node. */
   readonly serverTasks?: QueryResult<readonly BackupServerTask[]>;
@@ -77,7 +75,7 @@ export interface HostFacts {
   readonly dpkgAudit: QueryResult<string>;
   readonly aptHolds: QueryResult<readonly string[]>;
   readonly pending: QueryResult<PackageSet>;
-  /** The bytes that still have to be downloaded for `pending`. They are queried only if disk space is low. */
+  /** The download size of the pending packages, in bytes. It is queried only if disk space is low. */
   readonly fetchBytes?: QueryResult<number>;
   readonly repositories: QueryResult<readonly RepositoryFacts[]>;
   /** Whether a subscription key is installed (`/etc/subscription`). */
@@ -97,10 +95,10 @@ export interface HostFacts {
   readonly diskUuids?: QueryResult<readonly string[]>;
   /** The addresses of the interfaces that are up. They are queried only if datacenter.cfg sets a migration network. */
   readonly addresses?: QueryResult<readonly string[]>;
-  /** Paths on the node that guests name in their configuration. */
+  /** The state of each path on this node that a guest's configuration refers to. */
   readonly files?: NodePathFactsByName;
   readonly corosyncConfig?: QueryResult<CorosyncConfigFacts>;
-  /** The connected corosync links to other members. They are unknown on a standalone node. */
+  /** The corosync links to other cluster members that are connected. The value is unknown on a standalone node. */
   readonly corosyncLinks: QueryResult<readonly string[]>;
   /** The distinct kernel errors since boot, with numbers replaced by `#`. */
   readonly kernelErrors: QueryResult<readonly string[]>;
@@ -113,7 +111,7 @@ export interface HostFacts {
   readonly versions: QueryResult<Readonly<Record<string, string>>>;
 }
 
-/** A field is missing if its file does not exist. A standalone node has neither file. */
+/** A node's two corosync configuration files. A field is undefined if its file does not exist, as on a standalone node. */
 export interface CorosyncConfigFacts {
   /** The content of `/etc/pve/corosync.conf`, which the whole cluster shares. */
   readonly cluster?: CorosyncFile;
@@ -156,7 +154,7 @@ export interface MemoryFacts {
   readonly totalBytes: number;
   /** The memory available to guests: the kernel's MemAvailable, which includes the page cache, plus what the ZFS cache can release. */
   readonly availableBytes: number;
-  /** The part of `availableBytes` that the ZFS cache holds. Nodes broadcast it as used memory. */
+  /** The part of `availableBytes` that is held by the ZFS cache. Proxmox VE reports this part as used memory. */
   readonly cachedBytes?: number;
 }
 
@@ -174,8 +172,8 @@ export interface KernelFacts {
 }
 
 /**
- * `grub` boots from `/boot`. `managed` boots from partitions to which proxmox-boot-tool copies the kernels; they are started by GRUB if
- * `grub` is true, as on BIOS systems, and by systemd-boot otherwise.
+ * Describes how a node boots. `grub` means that GRUB loads the kernel from `/boot`. `managed` means that proxmox-boot-tool copies the
+ * kernels to separate partitions, which are booted by GRUB if the `grub` field is true (as on BIOS systems) and by systemd-boot otherwise.
  */
 export type BootLoader =
   | { readonly kind: 'grub' }
@@ -193,11 +191,11 @@ export type BootOnceLoader = 'systemd-boot' | 'grub';
 
 /** The facts that decide whether a node can use a soft reboot or a quick boot (kexec). */
 export interface FastRebootFacts {
-  /** True if systemd counts soft reboots, which is the only way to detect one afterwards. */
+  /** True if systemd keeps a count of soft reboots. Without that count, proxroll cannot confirm that a soft reboot has happened. */
   readonly isCounted: QueryResult<boolean>;
   /** True if the watchdog cannot be disabled. */
   readonly watchdogStays: QueryResult<boolean>;
-  /** True if network changes are pending until the next boot. */
+  /** True if the node has network configuration changes that will be applied at the next boot. */
   readonly newNetwork: QueryResult<boolean>;
   /** True if the node uses software-defined networking. */
   readonly sdn: QueryResult<boolean>;
@@ -211,20 +209,22 @@ export interface FastRebootFacts {
   /** The loaded drivers whose devices need the hardware reset of a normal boot. */
   readonly unreadyDrivers: QueryResult<readonly string[]>;
   /**
-   * Whether the node may use quick boots, judging by its earlier boots: `not yet` qualified, `earned`, or `lost` because a quick boot
-   * failed.
+   * Says whether the node may reboot with kexec, based on its boot history. `not yet` means that it has not qualified yet, `earned` that it
+   * has, and `lost` that a kexec reboot has failed on it.
    */
   readonly quickBoots: 'not yet' | 'earned' | 'lost';
 }
 
-/** A new kernel that boots once before it becomes the default, so that a power cycle brings back the old one. */
+/**
+ * A one-time trial boot of a new kernel. The old kernel remains the default, so a power cycle recovers the node if the new kernel fails.
+ */
 export interface KernelTrial {
   readonly by: BootOnceLoader;
   readonly kernel: string;
   readonly before: string;
 }
 
-/** Whether the node can boot a new kernel once as a trial. `lacks` names the package that would make it possible. */
+/** Says whether the node can boot a new kernel once as a trial. If it cannot, `lacks` may name a package that would add this ability. */
 export type BootOnceSupport =
   | { readonly can: true; readonly by: BootOnceLoader }
   | { readonly can: false; readonly why: string; readonly lacks?: string };
@@ -260,8 +260,8 @@ export interface PathFacts {
 }
 
 /**
- * The keys are the names in guest configurations, either paths or volumes such as `local:snippets/mounts.sh`. `path` is the resolved
- * location on the node.
+ * Describes the files on a node that guests refer to. Each key is a path or a volume (such as `local:snippets/mounts.sh`) as written in a
+ * guest's configuration, and `path` is its resolved location on the node.
  */
 export type NodePathFactsByName = Readonly<Record<string, QueryResult<PathFacts & { readonly path: string }>>>;
 
@@ -271,8 +271,8 @@ export interface ZfsPoolFacts {
   /** The ZFS state, such as `ONLINE`, `DEGRADED` or `SUSPENDED`. */
   readonly state: string;
   /**
-   * `whole` means that all data devices are online without errors, and the status text is only informational. `healing` means that a
-   * device is being resilvered. `sick` covers everything else.
+   * The pool's health. `whole` means that all data devices are online without errors, `healing` means that a device is being resilvered,
+   * and `sick` covers every other case.
    */
   readonly condition: 'whole' | 'healing' | 'sick';
   /** The `status` and `action` texts from ZFS, each as one line. They may be empty. */

@@ -4,9 +4,9 @@ import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
 export interface BackupAttempt {
-  /** Missing in cluster states saved by 0.3.0, if the job did not name its guests. */
+  /** The VMID of the guest. Version 0.3.0 did not record it for backup jobs that did not list their guests. */
   readonly vmid?: number;
-  /** Missing for a failed task, because the task list names only the VMID. */
+  /** Says whether the guest is a VM or a container. It is undefined for a failed backup, because the task list gives only the VMID. */
   readonly kind?: GuestKind;
   /** The time at which the backup ended. */
   readonly atMs: number;
@@ -30,7 +30,7 @@ export interface StoredBackup {
 /** The newest backup of each guest on one storage. */
 export interface BackupListing {
   readonly storage: string;
-  /** Missing for a shared storage, which has the same content on every node. */
+  /** The node whose local storage was listed. It is undefined for a shared storage, which has the same content on every node. */
   readonly node?: string;
   readonly backups: QueryResult<readonly StoredBackup[]>;
 }

@@ -14,7 +14,7 @@ export interface DiskCapacityOptions {
   readonly way?: EvacuationMethod;
   /** The bytes that running copies will write, keyed by `NODE/STORAGE`. */
   readonly copying?: Readonly<Record<string, number>>;
-  /** Whether a nearly full storage is refused. `allow` is for a guest that returns to its node, where its disks were before. */
+  /** Says whether to refuse a nearly full storage. Use `allow` for a guest that is returning to the node that held its disks before. */
   readonly nearlyFull?: 'refuse' | 'allow';
 }
 
@@ -42,7 +42,8 @@ export function findDiskCapacityObstacles(
   options: DiskCapacityOptions,
 ): readonly string[] {
   const { way } = options;
-  // Only disk migrations and the HA manager copy local disks. An undefined `way` also stands for a migration by the HA manager.
+  // Local disks are copied only by a disk migration or by the HA manager. An undefined method (`way`) also means that the HA manager
+  // migrates the guest.
   if (way !== undefined && way !== 'ha-manager' && way !== 'disk-migration') return [];
   return [...getBytesToCopyByStorage(guest, target, cluster)].flatMap(([storage, bytes]) => {
     const capacity = getDiskCapacity(target, storage, cluster, options);
@@ -58,9 +59,9 @@ export interface DiskCopyCandidate {
 }
 
 /**
- * Finds the guests whose disks no longer fit once the other guests' disks are copied too.
+ * Finds the guests whose disks do not fit on any target once the disks of the other migrating guests are counted too.
  *
- * @returns The reason for each target node, keyed by VMID.
+ * @returns For each such VMID, the reason why each target node has too little space.
  */
 export function findGuestsWithoutDiskSpace(
   guests: readonly DiskCopyCandidate[],
@@ -99,12 +100,15 @@ export function findGuestsWithoutDiskSpace(
 }
 
 interface DiskCapacity {
-  /** The space available for copied disks. It is negative if less than the reserve is free. */
+  /** The free space minus the safety reserve, in bytes. It is negative if the free space is already below the reserve. */
   readonly bytes: number;
   readonly text: string;
 }
 
-/** Returns `undefined` if the storage is unavailable on the node, which a different check reports. */
+/**
+ * Returns the space that a node's storage has for copied disks. An unavailable storage returns `undefined`, and is reported by another
+ * check.
+ */
 function getDiskCapacity(
   node: string,
   storage: string,

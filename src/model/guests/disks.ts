@@ -31,7 +31,7 @@ export function isEfiDisk({ key }: GuestVolume): boolean {
   return /^efidisk\d+$/.test(key);
 }
 
-/** A guest with local disks needs `qm migrate --with-local-disks`. */
+/** Returns true if the guest has disks on non-shared storage, so that migrating it requires `qm migrate --with-local-disks`. */
 export function hasLocalDisks(guest: GuestFacts, cluster: ClusterState): boolean {
   return listLocalDisks(guest, cluster).length > 0;
 }
@@ -79,7 +79,10 @@ export function findDiskCopyObstacles(
   ];
 }
 
-/** Only some storage types can be copied between nodes. Fewer can be copied with snapshots, and none of them while the VM runs. */
+/**
+ * Returns true if Proxmox VE can copy disks on this storage type between nodes. Fewer types are supported if the disks have snapshots, and
+ * disks with snapshots cannot be copied during a live migration.
+ */
 function isCopyableStorageType(plugin: string | undefined, snapshots: boolean, live: boolean): boolean {
   if (plugin === undefined) return true;
   return snapshots && !live ? /^(zfspool|btrfs|dir)$/.test(plugin) : /^(dir|btrfs|zfspool|lvmthin|lvm)$/.test(plugin);

@@ -60,7 +60,10 @@ export function isShutdownMethod(method: EvacuationMethod): boolean {
   return method === 'shutdown' || method === 'ha-stop';
 }
 
-/** Only guests that migrate quickly and are not under HA may be moved to free capacity for others. */
+/**
+ * Returns true if a guest with this evacuation method may be moved to make room for other guests. This applies only to non-HA guests that
+ * migrate quickly.
+ */
 export function canMoveToFreeCapacity(method: EvacuationMethod): boolean {
   return method === 'live-migration' || method === 'restart-migration';
 }
@@ -100,7 +103,10 @@ export interface GuestPolicyConfig {
 
 type TaggedGuest = Pick<GuestFacts, 'vmid' | 'tags'>;
 
-/** A policy set by VMID overrides tags, and tags override the default. Conflicting tags result in `block`, and a check reports them. */
+/**
+ * Returns the guest's evacuation policy. A policy set by VMID overrides tags, and tags override the default. If the guest's tags have
+ * conflicting policies, the result is `block`.
+ */
 export function getGuestPolicy(guest: TaggedGuest, config: GuestPolicyConfig): GuestPolicy {
   const own = config.guests?.by_vmid[String(guest.vmid)];
   if (own !== undefined) return own;
@@ -115,7 +121,7 @@ export function getGuestPolicyConfigPath(guest: TaggedGuest, config: GuestPolicy
   return first === undefined ? ['guests', 'default'] : ['guests', 'by_tag', first.tag];
 }
 
-/** Returns the guest's tags with their policies if they conflict and no policy is set for its VMID. */
+/** Returns the guest's tags and their policies if those policies conflict. A policy set for the guest's VMID resolves any conflict. */
 export function findConflictingPolicyTags(
   guest: TaggedGuest,
   config: GuestPolicyConfig,

@@ -22,12 +22,15 @@ export interface DisplacedGuest {
   readonly on?: string;
   readonly planned: string;
   readonly stopped?: true;
-  /** The HA manager chose the guest's node, so no action is needed. */
+  /** True if the HA manager chose the guest's node, in which case the administrator does not need to act. */
   readonly placedByHa?: true;
   readonly why: string;
 }
 
-/** Journals written by 0.3.0 and earlier lack the `placedByHa` field. They mark such a guest with this text in `why`. */
+/**
+ * Version 0.3.0 and earlier had no `placedByHa` field. Their journals mark a guest that the HA manager placed with this text in the `why`
+ * field.
+ */
 const legacyPlacedByHaReason = 'the HA manager has it there';
 
 function isPlacedByHa({ placedByHa, why }: DisplacedGuest): boolean {
@@ -55,14 +58,14 @@ export function formatUnreachableNode(why: string): string {
   return `it does not answer any more (${why})`;
 }
 
-/** Lists the remarks that need no action. */
+/** Lists informational notes about guests after a run: guests that the HA manager placed elsewhere, and VMs that still run the old QEMU. */
 export function listPostRunGuestRemarks({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
   const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
   return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }
 
-/** Returns a phrase such as `on pve3 and not on pve2: pve2: it is on hold`. */
+/** Describes where a guest is and why it is not where or how the plan expected it. */
 export function formatDisplacedGuest({ on, planned, why }: DisplacedGuest): string {
   if (on === undefined) return `gone: ${why}`;
   return on === planned ? `on ${on}, but ${why}` : `on ${on} and not on ${planned}: ${why}`;

@@ -18,9 +18,9 @@ export interface GuestFacts {
   readonly name: string;
   /** The node that the guest is on. It is read from `/etc/pve/.vmlist`, so it is current even when the guest's metrics are stale. */
   readonly node: string;
-  /** The guest's node broadcasts the status, so it can be up to 300 s old if that node is down. */
+  /** The guest's status as last reported by its node. It can be up to 300 s old if that node is down. */
   readonly status: QueryResult<GuestStatus>;
-  /** The configured memory. Right after a node boots it is unknown, which must never be treated as 0. */
+  /** The guest's configured memory. The value is unknown right after its node boots, and an unknown value must never be treated as 0. */
   readonly memoryBytes: QueryResult<number>;
   /** The current memory usage, as broadcast by the guest's node. */
   readonly usedBytes?: number;
@@ -45,8 +45,8 @@ export interface ReplicaFacts {
   /** The time of the last sync in seconds since the epoch, or 0 if it has never synced. */
   readonly lastSyncS: QueryResult<number>;
   /**
-   * True if the replication job is disabled. A failed job is not flagged, because jobs fail during every reboot of their target, and a
-   * migration syncs first anyway.
+   * True if the replication job is disabled. A job that merely failed is not flagged, because jobs fail whenever their target reboots and a
+   * migration runs a sync first anyway.
    */
   readonly switchedOff?: true;
 }
@@ -162,9 +162,9 @@ export interface SshTarget {
   readonly device?: NetworkDeviceSshLogin;
 }
 
-/** The SSH login of a network device. The device has a single user, who is root regardless of the user name. */
+/** The SSH login of a network device. Such a device has a single account, which has root privileges whatever its name is. */
 export interface NetworkDeviceSshLogin {
-  /** The configuration key under which the password is stored. Without it, proxroll logs in with its own SSH key. */
+  /** The configuration key under which the password is stored. If it is undefined, proxroll logs in with its own SSH key. */
   readonly password?: string;
   /** The MD5 or SHA256 fingerprint of the device's host key, as reported by its controller. */
   readonly hostKey?: string;
@@ -188,12 +188,15 @@ export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string
   return `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`;
 }
 
-/** The HA manager clears a service's error only in the `disabled` state, which also stops a running guest (see `man ha-manager`). */
+/**
+ * Returns the commands that clear an HA service's error state. The service must be set to `disabled` first, which also stops a running
+ * guest (see `man ha-manager`).
+ */
 export function formatClearHaErrorHint(sid: string): string {
   return `ha-manager set ${sid} --state disabled (stops it if it runs), and once its error is gone: ha-manager set ${sid} --state started`;
 }
 
-/** A paused guest counts as running. */
+/** Returns true if the guest's status is known and it is not stopped. A paused guest counts as running. */
 export function isKnownToBeRunning({ status }: GuestFacts): boolean {
   return status.known && status.value.kind !== 'stopped';
 }
@@ -221,8 +224,8 @@ export function getRequiredMemoryBytes({ kind, memoryBytes, usedBytes, config }:
 }
 
 /**
- * Keeps each guest's highest observed memory usage. A container uses little memory right after a restart migration, and its new node would
- * otherwise be overfilled.
+ * Returns the guests with their memory usage raised to the highest value seen so far. A container uses little memory right after a restart
+ * migration, so its current usage would make its new node look emptier than it will be.
  *
  * @param before - The same guests from an earlier cluster state.
  */

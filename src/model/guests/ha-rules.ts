@@ -13,8 +13,8 @@ export function findHaRuleObstacles(guest: GuestFacts, target: string, cluster: 
 }
 
 /**
- * Returns the priority of each node that the HA manager may use; it picks one with the highest. With a non-strict rule, nodes outside the
- * rule rank below those in it.
+ * Returns the HA priority of each node that may run the guest. The HA manager picks a node with the highest priority. With a non-strict
+ * rule, nodes outside the rule rank below the nodes in it.
  */
 export function getHaNodePriorities(guest: GuestFacts, cluster: ClusterState): Readonly<Record<string, number>> {
   const ha = getActiveHa(cluster);
@@ -46,7 +46,7 @@ export function hasHaFailback(guest: GuestFacts, cluster: ClusterState): boolean
   return getActiveHa(cluster)?.services.find((service) => service.sid === sid)?.failback !== false;
 }
 
-/** Lists the services that the HA manager counts for a node when it looks for the least loaded one, including those migrating to it. */
+/** Lists the HA services that run on a node or are migrating to it. The HA manager counts these services to find the least loaded node. */
 export function listHaServicesOnNode(node: string, cluster: ClusterState): readonly string[] {
   const services = getActiveHa(cluster)?.services ?? [];
   return services
@@ -67,7 +67,8 @@ function findRuleViolations(rule: HaRule, sid: string, target: string, ha: Activ
     return partners
       .filter(({ on }) => on === target)
       .map((partner) => `the HA rule ${rule.id} keeps it apart from ${partner.sid}, which is there`);
-  // Partners on the same node migrate together with the guest, so they are no obstacle.
+  // Services that the affinity rule ties to this guest migrate along with it if they are on the same node, so they do not block the
+  // migration.
   return partners
     .filter(({ on }) => on !== home && on !== target)
     .map((partner) => `the HA rule ${rule.id} keeps it together with ${partner.sid}, which is on ${partner.on}`);

@@ -19,8 +19,8 @@ export function findMissingHostPaths(
 }
 
 /**
- * Lists the paths that a migration target must have. Paths with node-local data are left out, because they rule out every target
- * anyway.
+ * Lists the host paths that a migration target must have. Paths with node-local data are omitted, because they prevent migration to any
+ * node and are reported separately.
  */
 function listPathsForMigration(
   guest: GuestFacts,
@@ -115,7 +115,7 @@ function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target
       ? undefined
       : `it is unknown whether ${path} (${key}) is there (${result?.why ?? 'it was added to the config after the last check'})`;
   const file = result.value;
-  // The same block device path is a different disk on another node. Loop devices are exempt, because they hold no data themselves.
+  // A block device path refers to a different physical disk on each node. Loop devices are exempt, because they hold no data themselves.
   if (kind === 'system' && file.kind === 'disk' && !/^\/dev\/loop/.test(path)) return `${path} (${key}) is a different disk there`;
   if (optional === true) return undefined;
   if (file.kind === 'missing') return `${file.path} (${key}) is not there`;

@@ -30,14 +30,17 @@ export interface MigrationCheckOptions extends DiskCapacityOptions {
    * guest then still runs the old QEMU. A target with an older major release of Proxmox VE is always refused.
    */
   readonly olderTargets?: 'refuse' | 'allow';
-  /** Whether a target in HA maintenance is refused. `allow` is for a guest outside of HA that goes back to its healthy node. */
+  /**
+   * Says whether to refuse a target that is in HA maintenance mode. Use `allow` for a non-HA guest that is returning to its original,
+   * healthy node.
+   */
   readonly haMaintenance?: 'refuse' | 'allow';
   /** The evacuation method. If it is missing, the HA manager migrates the guest together with its disks. */
   readonly way?: EvacuationMethod;
   readonly disks?: DiskMigrationLimits;
 }
 
-/** Lists every reason against the migration, except a lack of memory. */
+/** Lists all reasons why the guest cannot migrate to the target node. Free memory is not checked here. */
 export function findMigrationObstacles(
   guest: GuestFacts,
   target: string,
@@ -133,7 +136,8 @@ export function findReasonsGuestCannotMove(
 }
 
 /**
- * Raw devices always pin a guest to its node. Mapped devices and encrypted memory (`amd-sev`, `intel-tdx`) pin it only while it is running.
+ * Lists the devices that prevent the guest from leaving its node. Directly passed-through devices always do. Mapped devices and encrypted
+ * memory (`amd-sev`, `intel-tdx`) prevent only a live migration.
  */
 function listPinningDevices(
   guest: GuestFacts,
@@ -166,8 +170,8 @@ function findMappingObstacles(guest: GuestFacts, target: string, cluster: Cluste
 }
 
 /**
- * Lists the guest's networks and bridges that the target lacks. A bridge is only reported if it is visible on the guest's current
- * node; otherwise this check cannot judge it, and any problem shows up when the migration fails.
+ * Lists the guest's networks and bridges that the target lacks. A bridge that is not visible on the guest's current node either cannot be
+ * checked, so it is not reported.
  */
 function findNetworkObstacles(guest: GuestFacts, target: NodeFacts, { networkNodes = {}, nodes }: ClusterState): readonly string[] {
   if (!guest.config.known || guest.config.value.bridges.length === 0) return [];
@@ -190,7 +194,10 @@ function getLinkSet(node: NodeFacts | undefined): ReadonlySet<string> | undefine
   return set;
 }
 
-/** Checks local disks against the guest's evacuation method. The HA manager always copies them, so it needs no check. */
+/**
+ * Checks whether the guest's evacuation method can handle its local disks. HA migrations are not checked, because they always copy local
+ * disks.
+ */
 function findLocalDiskObstacles(guest: GuestFacts, cluster: ClusterState, { way, disks = {} }: MigrationCheckOptions): readonly string[] {
   if (way === undefined || way === 'ha-manager' || way === 'replica-migration') return [];
   // Linked clones are reported by `findLinkedCloneObstacles`.
@@ -237,7 +244,10 @@ function listConfigStorages(config: GuestConfig): readonly string[] {
   return storages;
 }
 
-/** Proxmox VE refuses to migrate linked clones on local storage. For a container it does so only after shutting it down. */
+/**
+ * Reports linked clones on local storage, which Proxmox VE refuses to migrate. For a container, it would refuse only after shutting the
+ * container down.
+ */
 function findLinkedCloneObstacles(volumes: readonly GuestVolume[], { node }: GuestFacts, { storages }: ClusterState): readonly string[] {
   if (!storages.known) return [];
   return volumes.flatMap((volume) =>
@@ -248,8 +258,8 @@ function findLinkedCloneObstacles(volumes: readonly GuestVolume[], { node }: Gue
 }
 
 /**
- * qemu-server rejects too many vCPUs with `MAX N vcpus allowed per VM on this node`, and taskset rejects an affinity to CPUs that do not
- * exist.
+ * Checks that the target has enough CPUs. qemu-server refuses to start a VM with more vCPUs than the node has, and taskset rejects an
+ * affinity to CPUs that do not exist.
  */
 function findCpuCountObstacles({ config }: GuestFacts, { processors: onTarget }: NodeFacts): readonly string[] {
   if (!config.known || onTarget === undefined) return [];
