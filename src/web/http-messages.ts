@@ -1,4 +1,4 @@
-/** Defines the HTTP requests and responses that the web page exchanges with its server adapter. */
+/** Defines the HTTP request and response types that the web UI's routes use, independently of the HTTP server implementation. */
 
 export interface WebUiRequest {
   readonly method: string;
@@ -20,7 +20,7 @@ export const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-  // With `no-referrer` browsers send `Origin: null` with our own forms.
+  // The stricter `no-referrer` cannot be used, because browsers would then send `Origin: null` when they submit the page's own forms.
   'referrer-policy': 'same-origin',
   'x-content-type-options': 'nosniff',
 };

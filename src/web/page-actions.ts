@@ -4,15 +4,15 @@ import { z } from 'zod';
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
 /**
- * Identifies the pause that the user saw. Resuming accepts the problem that caused a pause, so a resume request must not apply to a later
- * pause.
+ * The time of the pause that the page showed when the user clicked resume. Resuming accepts the problem that caused a pause, so the request
+ * must not apply to a later pause that the user has not seen.
  */
 const pausedAtMs = z.coerce.number().positive();
 
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */
   z.strictObject({ wish: z.literal('resources') }),
-  /** Reads the holds, the approval and other facts that only root can read. */
+  /** Reads data that only root can read, such as which nodes are on hold and which plan is approved. */
   z.strictObject({ wish: z.literal('facts') }),
   /** Queries the cluster and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
@@ -23,7 +23,7 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('unhold') }),
   z.strictObject({ wish: z.literal('start'), plan }),
   z.strictObject({ wish: z.literal('approve'), plan }),
-  /** Rehearses a run in which this node does not come back from its reboot. */
+  /** Simulates a run in which the given node does not come back from its reboot. */
   z.strictObject({ wish: z.literal('what-if'), node: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/) }),
   z.strictObject({ wish: z.literal('withdraw') }),
 ]);
@@ -37,7 +37,7 @@ export function parseWebUiAction(fields: unknown): WebUiAction | undefined {
 
 const requestSchema = z.strictObject({ ticket: z.string().max(4096), from: z.string().max(64), wish: actionSchema });
 
-/** The web server sends this to the root helper as one line of JSON. The helper verifies the ticket again. */
+/** The request that the web server sends to the privileged helper, as one line of JSON. The helper verifies the login ticket again. */
 export type WebUiActionRequest = Readonly<z.infer<typeof requestSchema>>;
 
 export function parseWebUiActionRequest(line: string): WebUiActionRequest | undefined {
@@ -49,9 +49,9 @@ export function parseWebUiActionRequest(line: string): WebUiActionRequest | unde
 }
 
 const factsSchema = z.strictObject({
-  /** Each active hold is described in one line. */
+  /** A one-line description of each active hold. A hold keeps proxroll from patching a node or the whole cluster. */
   holds: z.array(z.string()),
-  /** The digest of the plan that is approved for the timer, and who approved it. */
+  /** The digest of the plan that is approved for scheduled runs, and who approved it. */
   approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
   nextRunAtMs: z.number().optional(),
   /** A request to pause or cancel that the active run has not acted on yet. */

@@ -21,11 +21,14 @@ export interface WebUiRunData {
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
   readonly run?: WebUiRunData;
-  /** This is set instead of `run` if the journal of the latest run cannot be read. */
+  /** Set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
   readonly planned?: SavedPlan & { readonly digest: string };
-  /** The names of all runs and plans plus the tail of the journal. While this value stays the same, nothing needs to be read again. */
+  /**
+   * A fingerprint of the stored data, made from the names of all runs and plans and the end of the journal. While it stays the same,
+   * nothing needs to be read again.
+   */
   readonly changeMarker?: string;
 }
 
@@ -73,7 +76,10 @@ async function readDisplayedRun(
   }
 }
 
-/** Drops the package lists, waves and guest moves of an earlier run to save memory. The page needs only its outcome and step times. */
+/**
+ * Drops the package lists, step groups and guest moves of an earlier run to save memory. The page needs only the run's outcome and step
+ * durations.
+ */
 function stripRunDetails(state: RunState): RunState {
   const { plan } = state;
   const tracks = plan?.tracks.map((nodePlan) => ({ ...nodePlan, set: emptyPackageSet }));
@@ -101,12 +107,12 @@ export interface WebUiViewData {
   readonly isServiceActive: boolean;
   /** Data that only root can read. It is missing until the root helper has answered. */
   readonly rootFacts?: WebUiPrivilegedData;
-  /** This is set while a requested plan is being made, and after that has failed. */
+  /** The user's request for a new plan. It is set while the plan is being made, and stays set if planning has failed. */
   readonly planRequest?: PendingPlanRequest;
   readonly rehearsal?: RehearsalStatus;
 }
 
-/** The state of the rehearsal that simulates a node not coming back from its reboot. */
+/** The state of a simulated run that shows what would happen if a node did not come back from its reboot. */
 export interface RehearsalStatus {
   readonly node: string;
   /** The result is missing while the rehearsal is running. */
@@ -117,7 +123,8 @@ export interface PendingPlanRequest {
   readonly sinceMs: number;
   readonly by: string;
   /**
-   * This is true if the requesting account may audit only part of the cluster. The root helper then names no node or guest in its answer.
+   * True if the requesting account may see only part of the cluster. The privileged helper then leaves node and guest names out of its
+   * response.
    */
   readonly isRedacted: boolean;
   /** The reason why no plan could be made. */

@@ -8,13 +8,13 @@ import type { WebUiPrivilegedData, WebUiActionResult, WebUiActionRequest } from 
 
 const factsTtlMs = 5 * 60_000;
 /**
- * The root helper usually refuses a request within this time, before it queries the cluster. If there is no answer by then, the page
- * reports that the request is in progress.
+ * How long the page waits for the privileged helper's response before it reports the request as in progress. This is usually long enough to
+ * catch a refusal, which the helper sends before it queries the cluster.
  */
 const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
-  /** Returns the cached facts, if any, and refreshes them in the background when they are stale. */
+  /** Returns the cached data that only root can read, if there is any, and refreshes it in the background when it is stale. */
   getFacts(ticket: string, from: string): WebUiPrivilegedData | undefined;
   /** The plan request that is in progress, or the last one if it failed. */
   readonly planRequest: PendingPlanRequest | undefined;
@@ -38,7 +38,10 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     if (cached === current && 'facts' in result) cached = { ...current, facts: result.facts };
   };
 
-  /** Planning takes up to a minute on a large cluster, so it continues in the background, and only one request runs at a time. */
+  /**
+   * Requests a new plan. Planning takes up to a minute on a large cluster, so it continues in the background. Only one such request runs at
+   * a time.
+   */
   const requestPlan = async (request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult> => {
     if (planRequest !== undefined && planRequest.failed === undefined)
       return { refused: `a check for updates is already running (started by ${planRequest.by})`, next: 'wait for it to finish' };
@@ -82,8 +85,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       if (request.wish.wish === 'look' || request.wish.wish === 'start') return requestPlan(request, account);
       if (request.wish.wish === 'what-if') return rehearse(request, request.wish.node);
       const result = await sendAction(request);
-      // The action may have changed the cached facts. Only an account that may audit the whole cluster can reload them. For any other
-      // account they are marked as stale, to be reloaded later.
+      // The action may have changed the cached root-only data. The data is reloaded now if this account may see the whole cluster.
+      // Otherwise it is marked as stale, so that a later request reloads it.
       if (getClusterVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
       else cached &&= { ...cached, askedMs: -Infinity };
       return result;

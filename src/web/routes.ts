@@ -39,11 +39,14 @@ export interface WebUiDependencies {
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
   readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
   readonly isServiceActive: () => Promise<boolean>;
-  /** Tests replace the address of the Proxmox VE API. */
+  /** Overrides the address of the Proxmox VE API. Only tests set this. */
   readonly api?: string;
 }
 
-/** There is one set of views for accounts that may audit the whole cluster, and one for all others. */
+/**
+ * The functions that render the pages. One implementation serves accounts that may see the whole cluster, and another serves all other
+ * accounts.
+ */
 interface Views {
   readonly home: (data: WebUiViewData, viewer: WebUiUser) => HomePageSections;
   readonly plan: (data: WebUiViewData, viewer: WebUiUser) => SafeHtml | Promise<SafeHtml>;
@@ -98,7 +101,10 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     return report ?? buildHtmlResponse(404, renderNotFound(viewer));
   };
 
-  /** Every route gets its data and its views here, so that none of them decides for itself what an account may see. */
+  /**
+   * Returns the page data and the renderers that are appropriate for an account. All routes use this function, so that only one place
+   * decides what an account may see.
+   */
   async function openView(
     account: WebAccount,
     ticket: string,
@@ -207,7 +213,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
           };
           while (!disconnected.aborted) {
             const login = await getLogin(ticket, from);
-            // The browser reloads on this event, which also removes what the account may no longer see.
+            // The `login` event makes the browser reload the page, which removes any content that the account may no longer see.
             if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.person.permissions)) return send('login', '');
             ({ permissions } = login.person);
             const { data, viewer, views } = await openView(login.person, ticket, from);

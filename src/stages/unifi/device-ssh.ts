@@ -10,8 +10,8 @@ import type { Runtime } from '../../engine/runtime.ts';
 import { mutatingCommand, runCommandOrThrow, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 
 /**
- * Returns `undefined` if there is no SSH login for the device. A console never has one, because it does not accept the site's device
- * credentials.
+ * Returns the SSH connection details for a UniFi device, or `undefined` if there is no SSH login for it. The result is always `undefined`
+ * for a console, because consoles do not accept the site's device SSH credentials.
  */
 export function getDeviceSshHost(controller: string, device: NetworkDevice, { config, logins = {} }: Runtime): Host | undefined {
   const [, { ssh } = {}] = listUnifiControllers(config).find(([name]) => name === controller) ?? [];
@@ -32,7 +32,11 @@ export async function readDeviceBootTimeS(host: Host, { ports: { shell, clock } 
   return mapQueryResult(await tryQuery({ shell, host }, uptimeQuery), (uptimeS) => clock.now() / 1000 - uptimeS);
 }
 
-/** @throws ShellError or CommandFailedError if the device did not receive the command. */
+/**
+ * Runs `reboot` on a UniFi device over SSH.
+ *
+ * @throws ShellError or CommandFailedError if the device did not receive the command.
+ */
 export async function restartDeviceOverSsh(hostShell: HostShell): Promise<void> {
   try {
     await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'reboot'));

@@ -11,7 +11,11 @@ export interface UnifiDeviceList {
   readonly silent: readonly UnreachableController[];
 }
 
-/** @param only Limits the list to the controller with this name. */
+/**
+ * Lists the devices of all configured UniFi controllers.
+ *
+ * @param only If this is set, only the controller with this name is queried.
+ */
 export async function listUnifiDevices(runtime: Runtime, cluster: ClusterState, only?: string): Promise<UnifiDeviceList> {
   const devices: ListedDevice[] = [];
   const silent: UnreachableController[] = [];

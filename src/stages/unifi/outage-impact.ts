@@ -14,15 +14,18 @@ export interface DeviceOutageImpact {
   readonly nodes: readonly string[];
   /** If this is set, the device must not be restarted. */
   readonly blocker?: SkipReason;
-  /** The blocker may go away once the controller's client list is complete. */
+  /** Set if the restart is only blocked because the controller's client list is incomplete, which may change shortly. */
   readonly isTransient?: true;
 }
 
 type ClusterFacts = Pick<ClusterState, 'membership' | 'ha' | 'guests' | 'storages' | 'storageServers'>;
 
-/** Machines in this partition are not connected to any device of this controller, so the restart does not affect them. */
+/**
+ * The label of the network partition for machines that are not connected to any of this controller's devices. The restart does not affect
+ * them.
+ */
 const otherNetwork = 'elsewhere';
-/** Machines in this partition can still reach the gateway. */
+/** The label of the network partition for machines that can still reach the gateway during the restart. */
 const gatewaySide = 'outside';
 
 export function assessDeviceOutage(device: string, network: NetworkTopology, cluster: ClusterFacts): DeviceOutageImpact {
@@ -82,7 +85,7 @@ function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: Net
   };
 }
 
-/** Returns whether none of the node's interfaces that the controller lists still leads to the gateway. */
+/** Returns whether the restart cuts the node off from the gateway. Only interfaces that the controller lists as clients are considered. */
 function losesNetwork({ interfaces }: NodeNetworkLinks, getPartition: GetPartition): boolean {
   const parts = interfaces.map(({ mac }) => getPartition(mac)).filter((part) => part !== otherNetwork);
   return parts.length > 0 && !parts.includes(gatewaySide);

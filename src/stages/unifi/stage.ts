@@ -24,7 +24,9 @@ import { getDeviceSshHost, readDeviceBootTimeS, formatDevicePowerCycleHint } fro
 const name = 'unifi';
 const steps = { backup: backUpUnifiControllerHandler, calm: waitForIdleNetworkHandler, restart: restartUnifiDeviceHandler };
 
-/** Returns a skip reason if the controller cannot be queried. */
+/**
+ * Reads the network topology from a UniFi controller. If the controller cannot be queried, the reason for skipping it is returned instead.
+ */
 export async function discoverUnifiNetwork(
   controller: string,
   cluster: ClusterState,
@@ -170,7 +172,7 @@ function planDevice(
   };
 }
 
-/** A pending firmware update is counted as one package. */
+/** Describes a UniFi device's patch status in the format used for all machines. A pending firmware update counts as one pending package. */
 function toMachineCondition(machine: string, { newer, version, startedAtS }: NetworkDevice): MachinePatchStatus {
   return {
     machine,
@@ -224,7 +226,7 @@ export const unifiStage: MachineStage = {
     },
 };
 
-/** Once a device has failed, other devices of the same model are skipped. */
+/** Returns a reason to skip the device if another device of the same model has failed earlier in this run. */
 function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): string | undefined {
   const { nodesDone, plan } = context.state();
   const getModel = (machine: string): string | undefined =>

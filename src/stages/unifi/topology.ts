@@ -79,7 +79,7 @@ async function readNodeCabling(
 }
 
 /**
- * Reuses the session with a controller, because controllers block frequent logins.
+ * Returns the client for a UniFi controller. An existing session is reused, because controllers block frequent logins.
  *
  * @returns `undefined` if the credentials of the controller `machines.NAME` could not be read.
  */

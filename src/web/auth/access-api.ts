@@ -7,9 +7,9 @@ import { formatPveTicketCookieHeader } from './ticket.ts';
 
 /** The address of pvedaemon on this node. Unlike pveproxy, pvedaemon has no address filter and no certificate. */
 const localApi = 'http://127.0.0.1:85';
-/** Proxmox VE delays its answer to an invalid ticket by 3 s. */
+/** The request timeout must allow for the 3 s by which Proxmox VE delays its response to an invalid ticket. */
 const timeoutMs = 10_000;
-/** The permission dump has about 1 KB for each guest in a pool. */
+/** The size limit is generous, because the list of an account's permissions takes about 1 KB for each guest that is in a pool. */
 const maxResponseLength = 16 * 1024 * 1024;
 
 const dumpSchema = z.object({ data: z.record(z.string(), z.record(z.string(), lenientBoolean)) });

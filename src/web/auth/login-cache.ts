@@ -1,4 +1,4 @@
-/** Caches verified logins, so that not every request and every update of the live stream reaches Proxmox VE. */
+/** Caches verified logins, so that Proxmox VE is not asked to verify the ticket for every HTTP request and every live update. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { createLoginConcurrencyLimiter } from './login-limit.ts';
@@ -6,8 +6,8 @@ import type { LoginResult } from './login.ts';
 
 const ttlMs = 30_000;
 /**
- * The Proxmox VE API does not respond while it is being upgraded. An account whose login was verified before may keep viewing pages for
- * this long. Actions always need a fresh verification.
+ * How long an already verified account may keep viewing pages while the Proxmox VE API is down, as it is during its own upgrade. Actions
+ * always require a fresh verification.
  */
 const outageGraceMs = 10 * 60_000;
 const maxEntries = 200;
@@ -15,7 +15,10 @@ const maxEntries = 200;
 interface CacheEntry {
   readonly atMs: number;
   readonly login: Promise<LoginResult>;
-  /** The last successful verification. A ticket that has one is verified again without counting towards the limit on concurrent logins. */
+  /**
+   * The ticket's last successful verification. If this is set, verifying the ticket again does not count towards the limit on concurrent
+   * logins.
+   */
   readonly confirmed?: { readonly atMs: number; readonly login: LoginResult };
 }
 

@@ -1,4 +1,4 @@
-/** Limits how many unknown tickets are verified at once. Each invalid ticket occupies Proxmox VE for 3 s. */
+/** Limits how many unknown login tickets are verified at once, because Proxmox VE takes 3 s to reject each invalid ticket. */
 import type { LoginResult } from './login.ts';
 
 const maxConcurrent = 8;

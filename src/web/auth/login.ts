@@ -1,4 +1,7 @@
-/** Turns a ticket into an account and its permissions. The page has no users of its own: Proxmox VE verifies every login. */
+/**
+ * Resolves a Proxmox VE login ticket to an account and its permissions. The web UI has no accounts of its own, so Proxmox VE verifies every
+ * login.
+ */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Http } from '../../ports/http.ts';
@@ -13,7 +16,10 @@ export interface WebAccount {
 
 export type LoginResult =
   | { readonly kind: 'person'; readonly person: WebAccount }
-  /** `half` means that the second factor is missing, and `over` that the ticket has expired. */
+  /**
+   * The user is not logged in. The kind `half` means that two-factor authentication is incomplete, and `over` means that the ticket has
+   * expired.
+   */
   | { readonly kind: 'none' | 'half' | 'over' | 'refused' }
   | { readonly kind: 'silent'; readonly why: string };
 
@@ -23,7 +29,7 @@ export type ClusterResourceLoader = () => Promise<ClusterResources | { readonly 
 interface LoginPorts {
   readonly http: Http;
   readonly clock: Pick<Clock, 'now'>;
-  /** Tests replace the address of the API. */
+  /** Overrides the address of the Proxmox VE API. Only tests set this. */
   readonly api?: string;
 }
 

@@ -11,19 +11,26 @@ type Privileges = readonly string[];
 export interface AccountPermissions {
   readonly nodes: ReadonlyMap<string, Privileges>;
   readonly guests: ReadonlyMap<number, { readonly node: string; readonly privileges: Privileges }>;
-  /** Privileges that propagate from `/nodes` and that no node's own entry takes away. They also apply to nodes that have been removed. */
+  /**
+   * The privileges that the account holds on every node: they propagate from `/nodes`, and no node's ACL removes them. They also apply to
+   * nodes that no longer exist.
+   */
   readonly everyNode: Privileges;
-  /** Privileges that propagate from `/vms` and that no guest's own entry takes away. They also apply to guests that have been removed. */
+  /**
+   * The privileges that the account holds on every guest: they propagate from `/vms`, and no guest's ACL removes them. They also apply to
+   * guests that no longer exist.
+   */
   readonly everyGuest: Privileges;
 }
 
 /**
- * Works out the privileges on each node and guest.
+ * Works out an account's privileges on each node and guest.
  *
- * Proxmox VE's dump lists a guest if it has an ACL entry or is in a pool, but omits every path without privileges. A guest that is missing
- * from the dump therefore either inherits from `/vms` or has `NoAccess`, and only the list of auditable guests tells the two apart.
+ * The response of `GET /access/permissions` lists a guest only if the guest has an ACL entry or is in a pool, and it omits paths on which
+ * the account has no privileges. A guest that is not listed therefore either inherits its privileges from `/vms` or has `NoAccess`. The
+ * list of auditable guests is needed to tell these two cases apart.
  *
- * @param dump - Must include every node on which the account has a privilege.
+ * @param dump - The response of `GET /access/permissions`. It must include every node on which the account has a privilege.
  * @param auditableGuests - The guests that `GET /cluster/resources` shows to the account.
  */
 export function resolvePermissions(
@@ -73,7 +80,10 @@ export function mayAuditGuest(permissions: AccountPermissions, vmid: number): bo
   return getGuestPrivileges(permissions, vmid).includes('VM.Audit');
 }
 
-/** Logs, findings and error messages can name any machine in any wording, so only `full` visibility includes them. */
+/**
+ * How much of the cluster an account may see. Logs, findings and error messages are only shown with `full` visibility, because their free
+ * text can mention any machine.
+ */
 export type ClusterVisibility = 'full' | 'partial' | 'none';
 
 export function getClusterVisibility(permissions: AccountPermissions): ClusterVisibility {
@@ -83,7 +93,7 @@ export function getClusterVisibility(permissions: AccountPermissions): ClusterVi
   return seesNode || seesGuest ? 'partial' : 'none';
 }
 
-/** Whether the account could audit something before that it may not audit now. */
+/** Returns whether the account has lost the audit privilege on any node or guest that it could see before. */
 export function hasLostAuditPrivileges(before: AccountPermissions, now: AccountPermissions): boolean {
   return (
     (getClusterVisibility(before) === 'full' && getClusterVisibility(now) !== 'full') ||
@@ -126,15 +136,18 @@ const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
 const patchPrivileges = { lxc: ['VM.Snapshot', 'VM.Console'], qemu: ['VM.Snapshot', 'VM.GuestAgent.Unrestricted'] } as const;
 
 export interface MissingPrivileges {
-  /** An ACL path, or a description that does not reveal a node or guest that the account may not audit. */
+  /**
+   * Where the privileges are missing. This is an ACL path, or a generic description if the path would reveal a node or guest that the
+   * account may not see.
+   */
   readonly on: string;
   readonly privileges: Privileges;
 }
 
 /**
- * Decides whether the account may perform an action.
+ * Lists the privileges that the account lacks for an action.
  *
- * @returns An empty list if it may.
+ * @returns An empty list if the account may perform the action.
  */
 export function findMissingPrivileges(
   permissions: AccountPermissions,
@@ -158,21 +171,25 @@ export function findMissingPrivileges(
     for (const node of scope.nodes)
       check(mayAuditNode(permissions, node) ? `/nodes/${node}` : 'other nodes', getNodePrivileges(permissions, node), onNode);
     for (const vmid of scope.guests) checkGuest(vmid, onGuest);
-    // Whether a node reboots is decided again after its upgrade, so all its guests count, whatever the plan says about them.
+    // The account needs privileges on all guests of each affected node, even if the plan does not move them. The node may still turn out to
+    // need a reboot after its upgrade.
     for (const [vmid, { node }] of permissions.guests) if (scope.nodes.includes(node)) checkGuest(vmid, onGuest);
     for (const { vmid, kind } of scope.patchedGuests) checkGuest(vmid, patchesGuests ? [...onGuest, ...patchPrivileges[kind]] : onGuest);
   }
   return [...missing].map(([on, privileges]) => ({ on, privileges }));
 }
 
-/** Proxmox VE 8 has no privileges for the guest agent; there `VM.Monitor` allows all its commands. */
+/**
+ * Returns whether the privilege is held. `VM.Monitor` also counts as the guest agent privilege, because Proxmox VE 8 uses it for all guest
+ * agent commands.
+ */
 function hasPrivilege(held: Privileges, privilege: string): boolean {
   return held.includes(privilege) || (privilege === 'VM.GuestAgent.Unrestricted' && held.includes('VM.Monitor'));
 }
 
 const maxListed = 3;
 
-/** For example: `Sys.Modify on /nodes/pve2; VM.PowerMgmt, VM.Migrate on /vms/101`. */
+/** Formats missing privileges for display, for example as `Sys.Modify on /nodes/pve2; VM.PowerMgmt, VM.Migrate on /vms/101`. */
 export function formatMissingPrivileges(missing: readonly MissingPrivileges[]): string {
   const listed = missing.slice(0, maxListed).map(({ on, privileges }) => `${privileges.join(', ')} on ${on}`);
   return [...listed, ...(missing.length > maxListed ? [`and ${missing.length - maxListed} more`] : [])].join('; ');

@@ -1,4 +1,4 @@
-/** Caches the list of nodes and guests, because each read starts a process of the root helper. */
+/** Caches the list of nodes and guests, because each read starts a new process of the privileged helper. */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { ClusterResourceLoader } from './login.ts';

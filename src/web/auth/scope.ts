@@ -8,7 +8,10 @@ interface PatchedGuest {
   readonly vmid: number;
 }
 
-/** `cluster` stands for every node and guest, and is used whenever the effect cannot be narrowed down. */
+/**
+ * The nodes and guests on which an action needs privileges. The value `cluster` means all of them, and is used whenever the action's effect
+ * cannot be narrowed down.
+ */
 export type PermissionScope =
   | 'cluster'
   | {
@@ -35,7 +38,8 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
 export function getRunPermissionScope(
   state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined,
 ): PermissionScope {
-  // A run that has waited for the next maintenance window makes a new plan when it resumes.
+  // The scope is the whole cluster if the run will make a new plan when it resumes, as it does after waiting for the next maintenance
+  // window.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
   const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;

@@ -7,7 +7,10 @@
 import { isUtf8 } from 'node:buffer';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 
-/** Proxmox VE uses `PVEAuthCookie`. The `__Host-` prefix is accepted too, because Proxmox's other products have already adopted it. */
+/**
+ * The cookies that may hold the login ticket. Proxmox VE uses `PVEAuthCookie`. The name with the `__Host-` prefix is accepted too, because
+ * other Proxmox products already use that prefix.
+ */
 const cookieNames = ['__Host-PVEAuthCookie', 'PVEAuthCookie'] as const;
 const maxTicketLength = 4096;
 const ticketLifetimeMs = 2 * 60 * 60_000;
@@ -24,7 +27,10 @@ export function formatPveTicketCookieHeader(ticket: string): string {
   return cookieNames.map((name) => `${name}=${value}`).join('; ');
 }
 
-/** `half` means that the second factor is missing, and `over` that the ticket has expired. */
+/**
+ * The user that a ticket names, or why the ticket is unusable: `half` if two-factor authentication is incomplete, `over` if the ticket has
+ * expired, and `none` if it is malformed.
+ */
 export type ParsedPveTicket = { readonly user: string } | 'half' | 'over' | 'none';
 
 /** Parses `PVE:USER@REALM:HEXTIME::SIGNATURE`. Only Proxmox VE verifies the signature. */

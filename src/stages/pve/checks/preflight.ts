@@ -1,6 +1,6 @@
 /**
- * Runs the checks that must pass before a run and before each node's turn. They are pure functions of the cluster state, so
- * `proxroll check` uses the same list. All findings are collected, so that one problem never hides another.
+ * Runs the checks that must pass before a run starts and before each node is patched. The checks are pure functions of the cluster state,
+ * so `proxroll check` can run the same ones. All findings are collected, so that one problem never hides another.
  */
 import type { Config } from '../../../config/schema.ts';
 import type { Finding } from '../../../model/run/finding.ts';
@@ -31,7 +31,7 @@ import { checkHolds, checkLeftoverUnits, checkClusterLock, checkMaintenanceWindo
 
 export type { PreflightScope } from './check-context.ts';
 
-/** The checks are listed with their names in display order: first the cluster, then nodes, then guests. */
+/** All preflight checks with their names, in display order: cluster checks first, then node checks, then guest checks. */
 export const preflightChecks = [
   ['config-names', checkConfiguredNodesAndGuestsExist],
   ['lock', checkClusterLock],
@@ -82,7 +82,7 @@ export type CheckName = (typeof preflightChecks)[number][0];
 /**
  * Runs all preflight checks.
  *
- * @param scope What is about to happen. The run's own temporary changes are not reported.
+ * @param scope Describes what the run is about to do. Temporary changes that the run itself has made are not reported as problems.
  * @returns The findings in the order of the checks.
  */
 export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {

@@ -14,7 +14,7 @@ const vzdumpLogFolder = '/var/log/vzdump';
 interface BackupLog {
   readonly kind: GuestKind;
   readonly vmid: number;
-  /** The log was last written at this time. */
+  /** The time when the log file was last written. */
   readonly atMs: number;
 }
 
@@ -62,18 +62,19 @@ export const taskHistoryQuery: Query<TaskHistory> = rawQuery(
     '/var/log/pve/tasks/index',
   ),
   (result, source, fail) => {
-    // The file `index.1` does not exist until `index` has been rotated.
+    // A missing file is not an error, because the task archive `index.1` is only created when `index` is first rotated.
     if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
     const failedBackups: BackupAttempt[] = [];
     const vmidChanges: GuestCreationOrRemoval[] = [];
     for (const line of nonEmptyLines(result.stdout)) {
       const [type, vmid, endedAt, outcome] = matchOutputOrThrow(line, taskLine, 'a task', source);
-      // A backup job for several guests does not list their VMIDs. Guests that it missed are detected by the age of their backups.
+      // The task of a backup job that covers several guests has no VMID, so it is skipped. If such a job missed a guest, the age of that
+      // guest's last backup reveals it.
       if (vmid === '') continue;
       const task = { vmid: Number(vmid), atMs: Number.parseInt(endedAt, 16) * 1000 };
       const succeeded = /^(OK|WARNINGS: \d+)$/.test(outcome);
       if (type !== 'vzdump' && succeeded) vmidChanges.push(task);
-      // If the outcome is `job errors`, the guest's own log shows whether its backup failed.
+      // The outcome `job errors` does not say which guest failed, so it is ignored here. The guest's own vzdump log has that information.
       if (type === 'vzdump' && !succeeded && outcome !== 'job errors') failedBackups.push({ ...task, made: false });
     }
     return { failedBackups, vmidChanges };

@@ -7,9 +7,9 @@ import type { Query } from '../../../clients/core/query.ts';
 import type { GuestAccessViaNode } from '../../../ports/shell.ts';
 
 /**
- * The script prints the same output as `qm status` or `pct status`. It falls back to that command if the guest is on another node, stopped
- * or unresponsive. QEMU accepts one monitor connection at a time, and Proxmox VE waits until it is free. Sources: QMPClient.pm in
- * qemu-server and `list_active_containers` in PVE::LXC.
+ * A Perl script that prints the same output as `qm status` or `pct status`, but faster. The script runs the real command instead if the
+ * guest is on another node, stopped or unresponsive. QEMU accepts only one monitor connection at a time, so Proxmox VE waits while the
+ * script is connected. Sources: QMPClient.pm in qemu-server and `list_active_containers` in PVE::LXC.
  */
 export const guestStatePerlScript = `
 use strict;
@@ -41,7 +41,7 @@ alarm 0;
 exec @ARGV;
 `;
 
-/** Returns the same result as `guestStatusQuery`, except for the uptime. */
+/** Reads a guest's status like `guestStatusQuery`, but much faster. The result does not include the guest's uptime. */
 export function guestStateQuery(guest: Pick<GuestAccessViaNode, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
   const { command, parse } = guestStatusQuery(guest);
   return { command: { ...command, argv: ['perl', '-e', guestStatePerlScript, ...command.argv] }, parse };

@@ -7,17 +7,17 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 
-/** Automatic rebalancing is off by default. */
+/** Returns whether the `crs` option of datacenter.cfg enables automatic HA rebalancing, which is off by default. */
 export function isHaRebalanceEnabled(crs: string | undefined): boolean {
   return /(^|,)ha-auto-rebalance=(1|yes|on|true)(,|$)/.test(crs ?? '');
 }
 
-/** The basic scheduler is the default. It picks nodes only by their number of services. */
+/** Returns whether HA uses the default `basic` scheduler, which chooses nodes only by how many HA services they run. */
 export function isBasicHaScheduler(crs: string | undefined): boolean {
   return !/(^|,)(ha=)?(static|dynamic)(,|$)/.test(crs ?? '');
 }
 
-/** The dynamic scheduler uses the load that nodes report instead of the services' configured limits. */
+/** Returns whether HA uses the `dynamic` scheduler, which balances by the nodes' measured load instead of the guests' configured limits. */
 export function isDynamicHaScheduler(crs: string | undefined): boolean {
   return /(^|,)(ha=)?dynamic(,|$)/.test(crs ?? '');
 }

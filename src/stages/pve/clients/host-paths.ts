@@ -4,7 +4,7 @@ import { knownValue, unknownValue, type QueryResult } from '../../../model/query
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { rawQuery, listProgramStderrLines, nonEmptyLines, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
-/** These values are the file type bits of a mode (`man inode`). */
+/** Maps the file type bits of a file mode (see `man inode`) to the kind of path. */
 const kindByMode: Readonly<Record<number, PathFacts['kind']>> = { 0x2000: 'device', 0x4000: 'folder', 0x6000: 'disk' };
 
 /**
@@ -24,7 +24,7 @@ export function statPathsQuery(paths: readonly string[]): Query<ReadonlyMap<stri
         return [path, { kind: kindByMode[bits & 0xf000] ?? 'file', executable: (bits & 0o111) !== 0 } as const] as const;
       }),
     );
-    // stat prints one error for each remaining path, in argument order.
+    // For each path that stat could not read, it prints one error line, in the order of the arguments.
     const others = paths.filter((path) => !found.has(path));
     const errors = listProgramStderrLines(result, 'stat');
     if (others.length !== errors.length || result.exitCode > 1) throw fail();

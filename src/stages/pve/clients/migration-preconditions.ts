@@ -45,7 +45,8 @@ const ctSchema = z.looseObject({
 });
 
 /**
- * This query must run on the guest's node. Source: the `migrate-precond-*` recordings in test/recorded.
+ * Asks Proxmox VE what would prevent a guest from migrating. The query must run on the guest's node. Source: the `migrate-precond-*`
+ * recordings in test/recorded.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
@@ -67,7 +68,8 @@ export function migrationPreconditionsQuery(node: string, kind: GuestKind, vmid:
 }
 
 /**
- * Every release has this endpoint for VMs. For containers, it was added in pve-container 6.0.8.
+ * Returns whether Proxmox VE can report the migration preconditions for this kind of guest. Every release can do so for VMs. Containers
+ * need pve-container 6.0.8 or later.
  *
  * @param versions The installed version of each package.
  */
@@ -104,7 +106,10 @@ function parseContainerPreconditions(response: z.infer<typeof ctSchema>): Migrat
   };
 }
 
-/** An allowed node may also be listed, with an empty object (observed on a real cluster). */
+/**
+ * Describes, for each node, why Proxmox VE rejects it as a migration target. The API may also list an allowed node, with an empty object as
+ * its reasons (observed on a real cluster).
+ */
 function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<string, unknown>>>>): MigrationPreconditions['against'] {
   return Object.fromEntries(
     Object.entries(nodes).map(([node, reasons]) => [
@@ -127,7 +132,10 @@ function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<s
   );
 }
 
-/** The API returns either names or objects with a `sid`. Any other value is shown as JSON. */
+/**
+ * Converts an API list into names. The entries are either strings or objects with an HA service ID (`sid`). Any other value is shown as
+ * JSON.
+ */
 function listNames(value: unknown): readonly string[] {
   if (!Array.isArray(value)) return value === null || value === undefined ? [] : [JSON.stringify(value)];
   return value.map((one: unknown) => {

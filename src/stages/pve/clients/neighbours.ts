@@ -18,7 +18,7 @@ export const arpTableQuery: Query<ReadonlyMap<string, string>> = textQuery(
   },
 );
 
-/** Reads the MAC address of each IPv6 neighbour, for which /proc has no file. Source: `man ip-neighbour`. */
+/** Reads the MAC address of each IPv6 neighbour. It uses `ip`, because /proc has no IPv6 neighbour table. Source: `man ip-neighbour`. */
 export const ipv6NeighboursQuery: Query<ReadonlyMap<string, string>> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-6', 'neighbour', 'show'),
   (text) =>

@@ -36,7 +36,11 @@ export function startProxlbCommand(): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', proxlbUnit);
 }
 
-/** @throws CommandFailedError, ShellError */
+/**
+ * Starts the ProxLB service on a node.
+ *
+ * @throws CommandFailedError, ShellError
+ */
 export async function startProxlb(target: HostShell): Promise<void> {
   await runCommandOrThrow(target, startProxlbCommand());
 }

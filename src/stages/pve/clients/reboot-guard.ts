@@ -1,6 +1,7 @@
 /**
- * The reboot guard is a timer on a peer node. If the node that runs proxroll does not come back from its reboot, the guard raises an alert
- * and reverts the temporary changes. It is a shell script, because proxroll is not installed on the peer.
+ * Sets up the reboot guard, a systemd timer on another node of the cluster. If the node that runs proxroll does not come back from its
+ * reboot, the timer raises an alert and reverts the run's temporary changes. The timer runs a shell script, because proxroll is not
+ * installed on the other node.
  */
 import { ShellError, type ShellCommand } from '../../../ports/shell.ts';
 import {
@@ -22,8 +23,11 @@ export interface RebootGuard {
 }
 
 /**
- * The script logs an error to the peer's journal and mails root if sendmail is installed. It receives all data as arguments: $1 is the
- * node, $2 the run, $3 `ha` or `-`, and $4 `noout` or `-`.
+ * The script that runs on a peer node when the rebooted node has not come back. It logs an error to the peer's systemd journal, and mails
+ * root if sendmail is installed.
+ *
+ * All data is passed as arguments: $1 is the name of the rebooted node, $2 is the run ID, $3 is `ha` if HA maintenance must be ended, and
+ * $4 is `noout` if Ceph's noout flag must be removed. Otherwise $3 and $4 are `-`.
  */
 export const rebootGuardScript = [
   'said="proxroll: $1 has not come back from its reboot (run $2). What was borrowed for it is given back now; look at its console."',
@@ -31,14 +35,14 @@ export const rebootGuardScript = [
   'if [ "$3" = ha ]; then ha-manager crm-command node-maintenance disable "$1"; fi',
   `if [ "$4" = noout ]; then ${cephBaseArgv.join(' ')} osd unset-group noout "$1"; fi`,
   'if [ -x /usr/sbin/sendmail ]; then printf "Subject: %s is not back (proxroll)\\n\\n%s\\n" "$1" "$said" | /usr/sbin/sendmail root; fi',
-  // `writeRebootGuardNotifications` stores the notifications in this file before the reboot. curl runs as nobody, because it parses network
-  // responses.
+  // This line sends the notifications that `writeRebootGuardNotifications` stored before the reboot. curl runs as the user `nobody`,
+  // because it parses untrusted network responses.
   'if [ -s "/run/proxroll-guard-$2" ]; then setpriv --reuid=nobody --regid=nogroup --clear-groups curl --config - <"/run/proxroll-guard-$2" || logger -p daemon.err -t proxroll "not every receiver was told that $1 is not back (curl: $?)"; rm -f "/run/proxroll-guard-$2"; fi',
 ].join('; ');
 
 /**
- * This is the exact script of 0.2.0 and must not change. If `/etc/sudoers.d/proxroll` holds the command list that 0.2.0 printed, sudo
- * allows no other script.
+ * The exact script that proxroll 0.2.0 used, which must not change. Installations that created `/etc/sudoers.d/proxroll` with 0.2.0 allow
+ * only this script to run through sudo.
  */
 const legacyGuardScript = [
   'said="proxroll: $1 has not come back from its reboot (run $2). What was borrowed for it is given back now; look at its console."',
@@ -49,7 +53,7 @@ const legacyGuardScript = [
   'if [ -s "/run/proxroll-guard-$2" ]; then curl --config "/run/proxroll-guard-$2" || logger -p daemon.err -t proxroll "not every receiver was told that $1 is not back (curl: $?)"; rm -f "/run/proxroll-guard-$2"; fi',
 ].join('; ');
 
-/** The file is on a tmpfs and only root can read it. */
+/** Returns the path of the file that holds the reboot guard's notifications. The file is on a tmpfs, and only root can read it. */
 function getMessagesPath(run: string): string {
   return `/run/${rebootGuardUnitName(run)}`;
 }

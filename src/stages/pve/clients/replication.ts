@@ -3,7 +3,7 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/comman
 import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 export interface ReplicationState {
-  /** A job ID looks like `101-0`. */
+  /** The ID of the replication job, such as `101-0`. */
   readonly job: string;
   /** The Unix time of the last synchronisation, or 0 if the job has never run. */
   readonly lastSyncS: number;

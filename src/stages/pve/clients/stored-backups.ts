@@ -28,9 +28,11 @@ export function storedBackupsQuery(node: string, storage: string): Query<readonl
 
 function toBackup({ volid, subtype: kind, vmid, ctime, size, verification }: z.output<typeof volumeSchema>): readonly StoredBackup[] {
   if ((kind !== 'qemu' && kind !== 'lxc') || vmid === undefined || ctime === undefined) return [];
-  // A snapshot that Proxmox Backup Server has not finished has no size, which Proxmox VE reports as 1.
+  // Incomplete backups and those that failed verification are skipped. An unfinished Proxmox Backup Server snapshot has no size, and
+  // Proxmox VE reports its size as 1.
   if ((size !== undefined && size <= 1) || verification?.state === 'failed') return [];
-  // For a renamed archive, `ctime` is the time of the renaming and the VMID is a guess.
+  // Archives that someone has renamed are skipped, because Proxmox VE then reports the time of the renaming as `ctime` and guesses the
+  // VMID.
   const isRenamed = volid.includes(':backup/vzdump-') && !/:backup\/vzdump-[a-z]+-\d+-\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d\.[a-z]/.test(volid);
   return isRenamed ? [] : [{ kind, vmid, atMs: ctime * 1000 }];
 }

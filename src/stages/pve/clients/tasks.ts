@@ -21,13 +21,13 @@ import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { jsonQuery } from '../../../clients/core/lenient-json.ts';
 
 /**
- * pmxcfs counts changes to its files, guest configurations, members and each node's task list (`cfs_create_version_msg`). If no counter
- * has changed, nothing needs to be read again.
+ * The change counters of the cluster file system (pmxcfs). It counts changes to its files, the guest configurations, the cluster members
+ * and each node's task list (see `cfs_create_version_msg`). While the counters stay the same, none of that data needs to be read again.
  */
 export interface PmxcfsVersion {
-  /** This changes when members, guests or files change, or when pmxcfs restarts. */
+  /** A value that changes whenever cluster members, guests or files change, or when pmxcfs restarts. */
   readonly files: string;
-  /** This changes when a node broadcasts its tasks, which it does when a task starts or ends and also every ten seconds. */
+  /** A value that changes whenever a node broadcasts its task list. Nodes do so when a task starts or ends, and also every ten seconds. */
   readonly tasks: string;
 }
 
@@ -93,7 +93,8 @@ export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
 );
 
 /**
- * A running task's line is `UPID 0`. A finished task also has its end time in hexadecimal seconds and its outcome: `UPID 1 6B016B43 OK`.
+ * Parses one line of a node's list of active tasks. A running task is listed as `UPID 0`. A finished task is listed with its end time in
+ * hexadecimal seconds and its outcome, as in `UPID 1 6B016B43 OK`.
  */
 function parseActiveTask(line: string, source: CommandOutputOrigin): readonly TaskFacts[] {
   const [, upid = '', ended] = /^(UPID:\S+) [01]( [0-9A-Fa-f]{8}( .*)?)?$/.exec(line) ?? [];

@@ -5,8 +5,8 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/comman
 import { rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 /**
- * The result is `absent` if there are no pools, no kernel module or no `zpool` command. Source: `man zpool-status` and check_status in
- * libzfs_status.c.
+ * Reads the health of the node's ZFS pools. The result is `absent` if the node has no pools, no ZFS kernel module or no `zpool` command.
+ * Source: `man zpool-status` and check_status in libzfs_status.c.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
@@ -20,7 +20,7 @@ export const zpoolStatusQuery: Query<ZfsHealth> = rawQuery(
       throw fail();
     }
     if (text === 'all pools are healthy') return { kind: 'healthy' };
-    // Some versions of zpool print this to stderr.
+    // Some versions of zpool print "no pools available" to stderr instead of stdout.
     if (/^no pools available/.test(text === '' ? result.stderr : text)) return { kind: 'absent' };
     if (text === '') throw createUnparsableOutputError(source, 'the state of the pools', text);
     const pools = redactLikelySecrets(result.stdout)
@@ -34,8 +34,8 @@ export const zpoolStatusQuery: Query<ZfsHealth> = rawQuery(
 );
 
 /**
- * ZFS reports only one status, and a hostid mismatch or a resilver takes precedence over a lost disk. The condition is therefore derived
- * from the state, the devices and the errors.
+ * Parses the `zpool status` output for one pool. ZFS prints only one status message, so a hostid mismatch or a resilver can hide a lost
+ * disk. The pool's condition is therefore derived from its state, its devices and its errors instead of from that message.
  */
 function parsePool(text: string): ZfsPoolFacts {
   const fields = parseFields(text);
@@ -101,8 +101,8 @@ function parseDevices(text: string): readonly PoolDevice[] {
 }
 
 /**
- * A suboptimal block size or disabled features are not faults. They may be deliberate, because `zpool upgrade` can make a pool unreadable
- * for GRUB.
+ * Returns whether the pool is healthy and ZFS only warns about a suboptimal block size or disabled features. Features may be disabled
+ * deliberately, because `zpool upgrade` can make a pool unreadable for GRUB.
  */
 function hasOnlyHarmlessNotice({ condition, status }: ZfsPoolFacts): boolean {
   return (

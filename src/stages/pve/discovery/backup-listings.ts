@@ -13,7 +13,10 @@ import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-
 import type { Runtime } from '../../../engine/runtime.ts';
 import { storedBackupsQuery } from '../clients/stored-backups.ts';
 
-/** A backup may be dated up to a day in the future, because its name uses the local time of a node that may be in another time zone. */
+/**
+ * How far in the future a backup's timestamp may be. Backup names use the local time of the node that made them, which may be in another
+ * time zone.
+ */
 const maxClockLeadMs = 86_400_000;
 
 /**
@@ -63,7 +66,8 @@ function hasNewBackupLogs(cluster: ClusterState, previous: ClusterState): boolea
 }
 
 /**
- * A storage that its nodes report as offline is not queried, because the request would hang until its timeout.
+ * Lists the backups on one storage. The storage is not queried if its nodes report it as offline, because the request would hang until it
+ * times out.
  *
  * @param rows The storage's status on each node that may use it.
  */

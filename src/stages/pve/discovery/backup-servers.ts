@@ -1,6 +1,6 @@
 /**
- * Reads the running tasks of backup servers in guests. Only guests that a drain restarts are queried, because a live migration interrupts
- * nothing.
+ * Reads the running tasks of Proxmox Backup Servers that run inside guests. A guest is only queried if draining its node would restart it,
+ * because a live migration does not interrupt its tasks.
  */
 import { backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
@@ -33,8 +33,8 @@ export async function readBackupServerTasks(
 
 function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { config }: QueryRuntime): boolean {
   const machine = findMachineConfigByVmid(config, guest.vmid)?.[1];
-  // If the guest's name differs from the configured one, its VMID was reused. An empty name is accepted, because guest names are briefly
-  // unknown after a node boots.
+  // If the guest's name differs from the configured name, the VMID now belongs to a different guest. An empty name is accepted, because
+  // guest names are briefly unknown after a node boots.
   const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
   return isServer && needsEvacuation(guest) && evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

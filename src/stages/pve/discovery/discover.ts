@@ -74,7 +74,8 @@ function getReportedTasks(host: HostQueryResult): readonly TaskFacts[] | undefin
 }
 
 /**
- * Returns the tasks that the nodes report themselves. If any node does not, the cluster-wide task list is used instead.
+ * Returns the running tasks, as each node reports them for itself. If any node could not report its tasks, the cluster-wide task list is
+ * used instead.
  *
  * @param broadcast The cluster-wide task list, if it has already been read.
  */

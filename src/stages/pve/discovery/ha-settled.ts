@@ -13,7 +13,7 @@ export interface UnsettledHaState {
   readonly seen: string;
   /** What the administrator should do if waiting does not help. */
   readonly next: string;
-  /** The HA manager has given up, so waiting will not help. */
+  /** True if the HA manager has given up, so that waiting will not help. */
   readonly isPermanent: boolean;
   /** The number of services that have not settled. The HA manager is making progress as long as this number falls. */
   readonly services: number;
@@ -25,7 +25,7 @@ export interface HaSettleProgress {
   readonly services: number;
 }
 
-/** Moving back all guests of a full node can take hours, so the timeout restarts whenever another service settles. */
+/** Restarts the timeout whenever the number of unsettled HA services falls, because moving all guests back to a node can take hours. */
 export function updateHaSettleProgress({ services }: UnsettledHaState, last: HaSettleProgress, now: number): HaSettleProgress {
   return services < last.services ? { sinceMs: now, services } : last;
 }
@@ -33,8 +33,10 @@ export function updateHaSettleProgress({ services }: UnsettledHaState, last: HaS
 type ActiveHa = Extract<HaFacts, { kind: 'used' }>;
 
 /**
- * Returns what has not settled yet after this node's maintenance. The result is `undefined` for a node that is down, because there is
- * nothing to wait for. A node that responds counts as up, even if the local node has just booted and does not list it as online yet.
+ * Describes what the HA manager still has to finish after the node has left maintenance. The result is `undefined` if nothing is left, or
+ * if the node is down and there is nothing to wait for.
+ *
+ * A node that responds to queries counts as up even if it is not listed as online, because the member list lags after the local node boots.
  *
  * @param cluster The cluster state, with fresh guest and HA data.
  */
@@ -118,8 +120,9 @@ export function explainWhyNotInHaMaintenance(ha: HaFacts, node: string): string 
 }
 
 /**
- * Returns whether the maintenance request was withdrawn, by an administrator or by a reboot guard that considered the node lost. The HA
- * manager ignores a new request until the node is online again (see update_crm_commands in PVE::HA::Manager).
+ * Returns whether the node's HA maintenance request has been withdrawn, either by an administrator or by a peer node's timer that fired
+ * because the node's reboot took too long. The HA manager ignores a new request until the node is online again (see update_crm_commands in
+ * PVE::HA::Manager).
  */
 export function hasHaMaintenanceEnded(node: string, ha: ClusterState['ha']): boolean {
   const haNode = ha.known && ha.value.kind === 'used' ? ha.value.nodes[node] : undefined;
@@ -131,7 +134,7 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
   return guests.known ? guests.value.filter((guest) => sids.has(getHaServiceId(guest))) : [];
 }
 
-/** Returns the advice to unlock a guest first, if one of these guests is locked. */
+/** Returns instructions for unlocking the first locked guest in the list, or `undefined` if none is locked. */
 function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
   const locked = guests.find(({ lock }) => lock !== undefined);
   if (locked === undefined) return undefined;

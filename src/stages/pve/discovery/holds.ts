@@ -1,4 +1,4 @@
-/** Reads the hold file of each node, with a short timeout for nodes that do not respond. */
+/** Reads each node's hold file, with which an administrator keeps proxroll from patching that node. */
 import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';

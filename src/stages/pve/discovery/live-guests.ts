@@ -15,12 +15,20 @@ import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts'
 import { guestStateQuery } from '../clients/guest-state.ts';
 import { guestAutostartTimeoutS, isAutostartingGuests } from './node-selectors.ts';
 
-/** @throws CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Reads a guest's current status directly from the given node.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
 export function readGuestState(node: string, vmid: number, kind: GuestKind, context: RunContext): Promise<GuestStatusOnNode> {
   return runQuery(getHostShell(context, node), guestStateQuery({ kind, vmid }));
 }
 
-/** @throws CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Asks the guest's node whether the guest is there and is not stopped.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
 export async function isGuestUp(guest: Pick<GuestFacts, 'node' | 'vmid' | 'kind'>, context: RunContext): Promise<boolean> {
   const state = await readGuestState(guest.node, guest.vmid, guest.kind, context);
   return state.kind === 'here' && state.status.kind !== 'stopped';
@@ -28,14 +36,18 @@ export async function isGuestUp(guest: Pick<GuestFacts, 'node' | 'vmid' | 'kind'
 
 export interface NodeBootState {
   readonly uptimeS: number;
-  /** The node booted so recently that the guest states from pvestatd may date from before the boot. */
+  /** True if the node booted so recently that the guest states from pvestatd may date from before the boot. */
   readonly isRecent: boolean;
   readonly startsGuests: boolean;
-  /** This is the systemd state of pve-guests.service. */
+  /** The systemd state of pve-guests.service, which starts the guests at boot. */
   readonly pveGuestsState: string;
 }
 
-/** @throws UnreadableStateError, ShellError */
+/**
+ * Reads how long the node has been up and whether it is still starting its guests.
+ *
+ * @throws UnreadableStateError, ShellError
+ */
 export async function readNodeBootState(node: string, context: RunContext): Promise<NodeBootState> {
   const { upFor, services } = await runQueries(getHostShell(context, node), { upFor: nodeUptimeQuery, services: pveServiceStatesQuery });
   if (!upFor.known) throw new UnreadableStateError(upFor.why);
@@ -49,15 +61,16 @@ export async function readNodeBootState(node: string, context: RunContext): Prom
   };
 }
 
-/** @param atMs A wall-clock time. */
+/** Returns whether the node has booted since the wall-clock time `atMs`. */
 export function hasBootedSince(atMs: number, { uptimeS }: NodeBootState, context: RunContext): boolean {
   return context.runtime.ports.clock.now() - uptimeS * 1000 >= atMs;
 }
 
 /**
- * Detects guests that are starting on a node that appears to have none running. The node is queried only if it may have just booted.
+ * Checks whether a node that seems to have no running guests has just booted and is starting them. The node is only queried if there are
+ * signs of a recent boot.
  *
- * @param guests The broadcast state of the guests on all nodes.
+ * @param guests All guests of the cluster, as pvestatd last reported them.
  * @returns A description of what is starting or has just started, or `undefined`.
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
@@ -71,7 +84,10 @@ export async function detectStartingGuests(node: string, guests: readonly GuestF
   return undefined;
 }
 
-/** A boot is suspected if the node had just booted at the last discovery, or if guests that were running then are no longer running. */
+/**
+ * Returns whether the node may have booted recently. The signs are a short uptime when the cluster state was last read, or guests that were
+ * running at that time and are no longer running.
+ */
 function mayHaveBooted(node: string, guests: readonly GuestFacts[], context: RunContext): boolean {
   const cluster = context.getClusterState();
   const { host } = getNodeOrThrow(cluster, node);
@@ -84,11 +100,12 @@ function mayHaveBooted(node: string, guests: readonly GuestFacts[], context: Run
 }
 
 /**
- * Reads which guests are running on a node right now, because a guest started since the last broadcast would be killed by the reboot.
+ * Asks a node directly which guests are running on it. The status from pvestatd may miss a guest that has just started, and the reboot
+ * would kill that guest.
  *
- * @param guests The broadcast state of the guests on all nodes.
+ * @param guests All guests of the cluster, as pvestatd last reported them.
  * @param processes The process IDs of the node's VMs, by VMID.
- * @returns The node's guests, and the titles of running guests that have arrived since the broadcast.
+ * @returns The node's guests, and the titles of running guests that have arrived since pvestatd's last report.
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function readGuestsOnNode(
@@ -98,7 +115,8 @@ export async function readGuestsOnNode(
   context: RunContext,
 ): Promise<{ readonly guests: readonly GuestFacts[]; readonly strangers: readonly string[] }> {
   const here = guests.filter((guest) => guest.node === node);
-  // Listing containers takes a second, so it is skipped if the node has none. The guest list is read again in case one has just arrived.
+  // Listing the running containers takes a second, so it is skipped if the node has no containers. To be sure of that, the guest locations
+  // are read again, in case a container has just migrated to the node.
   const templates = new Set(here.flatMap(({ vmid, template }) => (template ? [vmid] : [])));
   const locations = await runQuery(getLocalShell(context), guestLocationsQuery);
   const hasContainers = locations.some((entry) => entry.node === node && entry.kind === 'lxc' && !templates.has(entry.vmid));
@@ -110,7 +128,8 @@ export async function readGuestsOnNode(
   for (const vmid of Object.keys(processes).map(Number)) {
     const guest = here.find((entry) => entry.vmid === vmid);
     if (guest !== undefined && needsEvacuation(guest)) continue;
-    // A pid file is not proof: a killed process leaves one behind, and an incoming migration creates one early.
+    // A PID file does not prove that the VM is running: a killed process leaves the file behind, and an incoming migration creates it
+    // early.
     if (!(await isGuestUp({ node, vmid, kind: 'qemu' }, context))) continue;
     if (guest === undefined) strangers.push(getTitle('qemu', vmid));
     else started.add(vmid);

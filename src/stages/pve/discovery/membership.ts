@@ -20,7 +20,7 @@ interface QuorumObservation {
   readonly configured: QueryResult<CorosyncConfiguredVotes>;
 }
 
-/** The quorum device is queried only if the configuration or corosync's vote count shows that there is one. */
+/** Reads the cluster's quorum. The QDevice is only queried if corosync's configuration or vote count shows that the cluster has one. */
 export async function observeQuorum(local: HostShell): Promise<QuorumObservation> {
   const { quorum, configured } = await tryQueries(local, { quorum: quorumQuery, configured: corosyncConfiguredVotesQuery });
   if (!quorum.known) return { quorum, configured };
@@ -32,7 +32,7 @@ export async function observeQuorum(local: HostShell): Promise<QuorumObservation
   return { quorum: mapQueryResult(device, (state) => buildQuorumFacts(quorum.value, state)), configured };
 }
 
-/** The quorum device may run in a guest of this cluster. That guest is identified by its MAC address. */
+/** Detects whether the QDevice runs in a guest of this cluster, by comparing its MAC address with those of the guests. */
 export async function addQdeviceGuest(
   quorum: QueryResult<QuorumFacts>,
   macs: ReadonlyMap<string, number>,
@@ -45,7 +45,7 @@ export async function addQdeviceGuest(
   return guest === undefined ? quorum : knownValue({ ...quorum.value, qdevice: { ...qdevice, guest } });
 }
 
-/** If the votes of any node are unknown, the quorum is unknown too. */
+/** Describes the cluster's membership and quorum. The quorum is reported as unknown if the votes of any node are unknown. */
 export function buildMembership(
   members: ClusterMemberList,
   quorum: QueryResult<QuorumFacts>,
@@ -79,7 +79,7 @@ export function buildNodeFacts(
   if (members.kind === 'lone')
     return [{ name: members.ownNode, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(members.ownNode) }];
   return members.nodes.map(({ name, nodeId, online, address }, index) => {
-    // If the votes are unknown, `buildMembership` reports the quorum as unknown, so no node is rebooted.
+    // Defaulting to 0 votes is safe: if the votes are unknown, `buildMembership` reports the quorum as unknown, and no node is rebooted.
     const votes = configured.known ? (configured.value.nodes.find((node) => node.name === name)?.votes ?? 0) : 0;
     const processors = rows.known ? rows.value.find((row) => row.name === name)?.processors : undefined;
     return {

@@ -9,7 +9,7 @@ import { mapQueryResult, unknownValue, type QueryResult } from '../../../model/q
 import type { Host, Shell } from '../../../ports/shell.ts';
 import type { GuestAndHaState } from './observe-guests.ts';
 
-/** Node addresses are read only if the cluster has a dedicated migration network. */
+/** Adds each node's IP addresses to its facts. The addresses are only read if the cluster has a dedicated migration network. */
 export function addNodeAddresses(
   nodes: readonly HostQueryResult[],
   clusterConfig: QueryResult<ClusterConfig>,
@@ -41,7 +41,8 @@ export async function addNodeFiles(
   });
   if (hosts.length < 2 || paths.length === 0) return nodes;
   const all = [...new Set(paths.map(([, path]) => path))];
-  // Paths under /dev, /proc and /sys get their own `stat` call, because the other call may hang on a network share whose server is down.
+  // Paths under /dev, /proc and /sys are checked in a separate `stat` call, because `stat` may hang on the other paths if they are on a
+  // network share whose server is down.
   const groups = [all.filter((path) => kernelPathPattern.test(path)), all.filter((path) => !kernelPathPattern.test(path))].filter(
     ({ length }) => length > 0,
   );
@@ -68,7 +69,10 @@ function getPathFacts(result: QueryResult<ReadonlyMap<string, QueryResult<PathFa
   return result?.known === true ? (result.value.get(path) ?? notQueried) : (result ?? notQueried);
 }
 
-/** Cloud-init snippets are referenced by storage ID instead of by path. */
+/**
+ * Resolves a file reference from a guest's configuration to a path on the node. Cloud-init snippets are referenced by storage ID, not by
+ * path.
+ */
 function resolveFilePath(name: string, clusterConfig: QueryResult<ClusterConfig>): string | undefined {
   const storage = getStorageIdFromPath(name);
   if (storage === undefined || name.startsWith('/')) return name;

@@ -36,7 +36,10 @@ export function buildNodeBaseline(name: string, cluster: ClusterState): NodeHeal
   };
 }
 
-/** Only interfaces that the node configures at boot are expected after a reboot. A VPN or container engine creates its interfaces later. */
+/**
+ * Keeps only the interfaces that are in the node's network configuration. Other interfaces are not expected right after a reboot, because a
+ * VPN or a container engine creates them later.
+ */
 export function filterConfiguredInterfaces(links: readonly string[], configured: HostFacts['configuredLinks']): readonly string[] {
   if (configured?.known !== true || configured.value.length === 0) return links;
   const configuredNames = new Set(configured.value);
@@ -79,7 +82,11 @@ export function listNodeOsds(cluster: ClusterState, name: string): readonly numb
   return cluster.ceph.known && cluster.ceph.value.kind === 'present' ? (cluster.ceph.value.osdsByHost[name] ?? []) : [];
 }
 
-/** @throws If the node does not exist or is unreachable. Such a node must not be planned. */
+/**
+ * Returns the facts that a node has reported about itself.
+ *
+ * @throws If the node does not exist or is unreachable. Callers must exclude such nodes before planning.
+ */
 export function getHostFacts(cluster: ClusterState, name: string): HostFacts {
   const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined || !node.host.answered) throw new Error(`${name} did not answer and cannot be planned`);
@@ -107,7 +114,7 @@ export function findFileSystemForPath(path: string, rows: readonly FileSystemFac
 /** apt stores downloaded packages here. */
 export const aptCachePath = '/var/cache/apt/archives';
 
-/** Returns 0 if the free space is unknown. */
+/** Returns the free space on the file system that holds apt's package cache, or 0 if it is unknown. */
 export function getAptCacheFreeBytes(rows: readonly FileSystemFacts[]): number {
   return findFileSystemForPath(aptCachePath, rows)?.freeBytes ?? 0;
 }

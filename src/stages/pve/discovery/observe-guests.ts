@@ -32,7 +32,7 @@ export interface GuestAndHaState {
 }
 
 /**
- * Reads all cluster files in one call, regardless of the number of guests.
+ * Reads the state of all guests, storages and HA services from the cluster file system. This takes one call, however many guests there are.
  *
  * @param nowMs The current time, used to compute the age of the HA manager's status.
  */
@@ -60,15 +60,15 @@ export async function observeGuests(local: HostShell, nowMs: number): Promise<Gu
 function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaFacts {
   if (ha.kind === 'unused') return ha;
   const { withoutFailback, haRules } = clusterConfig.known ? clusterConfig.value : { withoutFailback: [], haRules: [] };
-  // The HA manager never fails back services with positive affinity, because they pin each other to their current node (see
-  // select_service_node in PVE::HA::Manager).
+  // The HA manager never moves services with a positive affinity rule back to their old node, because each of them keeps the others on the
+  // current node (see select_service_node in PVE::HA::Manager).
   const together = haRules.filter((rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive');
   const staying = new Set([...withoutFailback, ...together.flatMap(({ services }) => services)]);
   const services = ha.services.map((service) => (staying.has(service.sid) ? { ...service, failback: false as const } : service));
   return { ...ha, services, rules: mapQueryResult(clusterConfig, ({ haRules }) => haRules) };
 }
 
-/** Extracts the settings from the cluster's configuration files that are part of the cluster state. */
+/** Picks the settings that proxroll needs from the cluster's configuration files. */
 export function getClusterSettings(
   clusterConfig: QueryResult<ClusterConfig>,
 ): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
@@ -83,7 +83,7 @@ export function getClusterSettings(
   };
 }
 
-/** Only a guest's own node knows when its replicas were last synchronised. */
+/** Adds the time of the last replication to each replicated guest. That time has to be read from the node that the guest is on. */
 export async function addReplicas(view: GuestAndHaState, shell: Shell, hosts: readonly Host[]): Promise<GuestAndHaState> {
   if (!view.guests.known || !view.cluster.known || view.cluster.value.replication.length === 0) return view;
   const replicated = view.guests.value.filter((guest) => guest.replicas !== undefined);
@@ -121,7 +121,11 @@ function buildReplicaFacts(
   );
 }
 
-/** @throws CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Reads the current status of the HA manager and its services.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
 export async function observeHa(local: HostShell, nowMs: number): Promise<HaFacts> {
   const { status, resources } = await readHaState(local);
   return buildHaFacts(status, resources, nowMs / 1000);

@@ -85,10 +85,11 @@ import { ShellError } from '../../../ports/shell.ts';
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
 /**
- * Reads a node's facts in three round trips. The clock is read first and alone, because a slow query makes the offset inaccurate. The
- * other two round trips run in parallel.
+ * Reads a node's facts in three round trips. The first one reads only the node's clock, because any slower query in the same call would
+ * distort the measured clock offset. The other two run in parallel.
  *
- * @returns The facts, or why the node is unreachable, so that one dead node does not hide the others.
+ * @returns The facts, or the reason why the node is unreachable. An unreachable node does not throw, so that the other nodes are still
+ * reported.
  */
 export async function observeHost(target: HostShell, config: Config, ports: ObserverPorts): Promise<HostQueryResult> {
   try {
@@ -179,7 +180,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     // An expired hold is ignored.
     hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
     versions: mapQueryResult(installed, pickClusterCompatibilityVersions),
-    // The pve-manager package has the product's version, and dpkg is a second faster than pveversion.
+    // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
     pveVersion: getPveVersion(installed),
     ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined
       ? { unattended: await isUnattendedUpgradesActive(target) }
@@ -227,8 +228,9 @@ async function observeAll<const Q extends Readonly<Record<string, Query<unknown>
 }
 
 /**
- * Lists the packages that have changed since they were last loaded. Core libraries count from the last start of user space, which includes
- * a soft reboot. Microcode, firmware and kernel modules count from the last start of the kernel.
+ * Lists the packages that were updated on disk after the running system loaded them. A core library is listed if it was installed after
+ * user space last started, whether by a boot or a soft reboot. Microcode, firmware and kernel modules are listed if they were installed
+ * after the kernel last started.
  */
 function listPackagesNeedingRestart(
   times: QueryResult<PackageInstallTimes>,
@@ -285,8 +287,8 @@ async function readSelectedUpgrades(
 }
 
 /**
- * With this much free space, any update fits. Asking apt for the download size takes as long as simulating the upgrade, so it is asked only
- * if less is free.
+ * Any update is assumed to fit into this much free disk space. apt is only asked for the download size if less space is free, because that
+ * query takes as long as simulating the upgrade.
  */
 const ampleSpaceBytes = 4 * gib;
 

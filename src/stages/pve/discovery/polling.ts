@@ -9,9 +9,10 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { pmxcfsVersionQuery } from '../clients/tasks.ts';
 
 /**
- * Reads pmxcfs's change counters. Read them before a poll and compare them afterwards.
+ * Reads the change counters of the cluster file system (pmxcfs). Callers compare two readings to find out whether any cluster file has
+ * changed.
  *
- * @returns `undefined` if pmxcfs does not respond. Polling then relies on the clock alone.
+ * @returns `undefined` if pmxcfs does not respond. Callers then poll at fixed intervals instead.
  */
 export async function readPmxcfsVersion(context: RunContext): Promise<string | undefined> {
   try {
@@ -43,8 +44,8 @@ export interface GuestPollState {
   /** A description of what the step was waiting for. */
   readonly seen: string;
   /**
-   * The comma-separated VMIDs that the step has been waiting for since `sinceMs`. Progress is detected by comparing this field, because
-   * `seen` changes with every HA state.
+   * The comma-separated VMIDs of the guests that the step has been waiting for since `sinceMs`. A change in this list counts as progress.
+   * The description in `seen` is unsuitable for that, because it changes whenever an HA service changes state.
    */
   readonly waitingVmids: string;
   readonly sinceMs: number;
@@ -52,7 +53,10 @@ export interface GuestPollState {
   readonly operations: number;
   /** The next poll is due at this time even if nothing changes. */
   readonly nextMs: number;
-  /** The pmxcfs change counters from before the poll. They are `undefined` if unknown, or if the step waits only for guest operations. */
+  /**
+   * The pmxcfs change counters as they were before the poll. The value is `undefined` if they could not be read, or if the step only waits
+   * for its own migrations, starts and stops.
+   */
   readonly files: string | undefined;
 }
 
@@ -67,8 +71,8 @@ export const initialGuestPollState: GuestPollState = {
 
 const shortIntervalMs = 2000;
 /**
- * This interval can be long, because finished guest operations and HA changes are noticed without polling. Only a manually started guest
- * is noticed late.
+ * How often all guests are polled while nothing seems to change. The interval can be long, because finished guest operations and HA changes
+ * are detected by cheaper means. Only a guest that someone starts by hand is noticed late.
  */
 const idleIntervalMs = 30_000;
 
@@ -77,16 +81,19 @@ interface PollResult {
   readonly waiting: readonly { readonly vmid: number }[];
   readonly operations: number;
   /**
-   * What the step waits for besides its own guest operations. `ha-manager` needs little polling, because every HA manager action changes a
-   * pmxcfs counter. `anything` needs frequent polling, because a released lock, freed memory or a booting guest may change none.
+   * What the step is waiting for, apart from its own migrations, starts and stops. This determines how often it polls.
+   * - `ha-manager` needs few polls, because every action of the HA manager changes a pmxcfs counter.
+   * - `anything` needs frequent polls, because a released lock, freed memory or a booting guest may not change any counter.
    */
   readonly waitsFor: 'nothing' | 'ha-manager' | 'anything';
   readonly files: string | undefined;
 }
 
 /**
+ * Determines what a step that moves guests is waiting for, which decides how often it polls.
+ *
  * @param hasQueuedGuest Whether a guest is waiting to be moved.
- * @param hasFreeSlot Whether another guest operation may start.
+ * @param hasFreeSlot Whether the concurrency limit allows another migration, start or stop.
  */
 export function classifyWhatGuestPollAwaits(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
   if (hasQueuedGuest && (hasFreeSlot || operations === 0)) return 'anything';

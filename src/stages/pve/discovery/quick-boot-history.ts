@@ -5,14 +5,16 @@
 import type { FastRebootFacts } from '../../../model/cluster/node.ts';
 import { ignoreDiskFull, type StateStore } from '../../../ports/store.ts';
 
-/** The path is relative to the state folder. Deleting the file resets the node's history. */
+/** Returns the path of a node's quick boot history, relative to the state folder. Deleting the file resets the history. */
 export const getQuickBootHistoryPath = (node: string) => `quick-boots/${node}`;
 
 const earnedMarker = 'earned\n';
 
 /**
- * @param bootId The node's current boot ID. If an attempt was recorded under this ID, the node has not rebooted yet, so the attempt has not
- *   failed.
+ * Reads whether the node has qualified for quick boots (kexec) or has failed one.
+ *
+ * @param bootId The node's current boot ID. An attempt that was recorded under this ID does not count as failed, because the node has not
+ * rebooted since.
  */
 export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRebootFacts['quickBoots']> {
   const text = await store.read(getQuickBootHistoryPath(node));

@@ -18,12 +18,15 @@ export interface ClusterWithGuests {
 }
 
 export interface RefreshedClusterState extends ClusterWithGuests {
-  /** These nodes have booted since the last full discovery, or report no status yet, as happens for a few seconds after a boot. */
+  /**
+   * The nodes that have booted since the whole cluster state was last read. Nodes that report no status are included, because that happens
+   * for a few seconds after a boot.
+   */
   readonly booted: ReadonlySet<string>;
 }
 
 /**
- * Reads the cluster files once, and the memory of each node that has a ZFS cache.
+ * Updates the cluster state from the files in /etc/pve. Nodes with a ZFS cache are also asked for their memory usage.
  *
  * @throws UnreadableStateError if the guests' locations or the HA state cannot be read.
  * @throws ShellError
@@ -62,10 +65,10 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
 }
 
 /**
- * Nodes broadcast their ZFS cache as used memory, although it shrinks when guests need it. A node with such a cache is therefore queried
- * directly. If it does not respond, the cache counts as used.
+ * Determines a node's memory usage. Proxmox VE reports the ZFS cache as used memory, although the cache shrinks when guests need the
+ * memory. A node with a ZFS cache is therefore queried directly. If the node does not respond, its cache counts as used.
  *
- * @returns `undefined` for a node that is powered off, because Proxmox VE was observed to report no memory for such a node.
+ * @returns `undefined` if Proxmox VE reports no memory for the node, which was observed for nodes that are powered off.
  */
 async function readNodeMemory(
   { name, memoryBytes, maxMemoryBytes }: NodeResource,
@@ -83,7 +86,7 @@ async function readNodeMemory(
   }
 }
 
-/** Replica ages are copied from the last full discovery. They are unknown for a guest that has moved since then. */
+/** Copies the guest's replica ages from the previous cluster state. The ages stay unknown if the guest has changed nodes since then. */
 function copyKnownReplicas(guest: GuestFacts, previous: ClusterState): GuestFacts {
   if (guest.replicas === undefined || !previous.guests.known) return guest;
   const before = previous.guests.value.find(({ vmid, node }) => vmid === guest.vmid && node === guest.node);

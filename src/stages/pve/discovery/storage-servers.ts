@@ -10,8 +10,9 @@ import { ipv6NeighboursQuery, arpTableQuery } from '../clients/neighbours.ts';
 import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 
 /**
- * A node contacts the servers of its storages every ten seconds, so their MAC addresses are in its neighbour table. All nodes are queried,
- * because a server may be on a bridge that only one node has.
+ * Finds the node or guest that runs each storage server, by looking up the server's MAC address in the nodes' neighbour tables. The address
+ * is there because nodes contact their storage servers every ten seconds. All nodes are queried, because a server may be on a bridge that
+ * only one node has.
  *
  * @param nodes The reachable nodes.
  * @param guestsByMac The VMID for each guest MAC address.

@@ -12,7 +12,7 @@ export async function tryRead<T>(read: () => Promise<T>): Promise<QueryResult<T>
   }
 }
 
-/** If the host does not respond at all, every result is unknown. */
+/** Runs several queries on a host. If the host is unreachable, every result is returned as unknown. */
 export async function tryQueries<const Q extends Readonly<Record<string, Query<unknown>>>>(
   target: HostShell,
   queries: Q,

@@ -1,4 +1,7 @@
-/** Starts moving guests off a node. Each target is chosen from current facts, and the guest's home node is journaled before it leaves. */
+/**
+ * Starts moving guests off a node. Each guest's target is chosen from the current cluster state. Before a guest leaves, its original node
+ * is written to the journal, so that the guest can be moved back later.
+ */
 import { isAtIncomingMigrationLimit } from '../placement/concurrency.ts';
 import { guestToMachineIdentity, listStorageConsumers } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -36,7 +39,10 @@ export interface DrainState extends MigrationStepState<DrainStep> {
   readonly preconditions: MigrationPreconditionCache;
 }
 
-/** The run waits this long for a guest that has no valid target, because failed queries, stale metrics and booting nodes are temporary. */
+/**
+ * How long the run waits when no node can take a guest. The cause is often temporary, such as a failed query, stale metrics or a booting
+ * node.
+ */
 const noTargetTimeoutMs = 60_000;
 
 /**
@@ -74,7 +80,11 @@ function isTargetAtMoveLimit(node: string, cluster: ClusterState, context: RunCo
   return isAtIncomingMigrationLimit(node, getActiveGuestMoves(context), cluster, context.runtime.config.limits);
 }
 
-/** @returns `false` if the guest has to wait, for example for a target or for other moves to the same node. */
+/**
+ * Starts migrating or shutting down a guest of the node that is being drained.
+ *
+ * @returns `false` if the guest has to wait, for example because no node can take it yet or its target is busy with other migrations.
+ */
 export async function tryEvacuateGuest(
   guest: GuestFacts,
   waiting: readonly GuestFacts[],
@@ -105,7 +115,8 @@ export async function tryEvacuateGuest(
   };
   const choice = chooseDrainTarget(guest, waiting, cluster, drain, obstacles, reserved);
   if ('refused' in choice) {
-    // The guest would fit without the memory reserved for other moves, so we wait to see how much those guests really use.
+    // The guest would fit if no memory were reserved for other migrations. It therefore waits until the real memory usage of those other
+    // guests is known.
     if ('node' in chooseDrainTarget(guest, waiting, cluster, drain, obstacles)) return false;
     if (!hasGuestWaitedTooLong(guest.vmid, noTargetTimeoutMs, drain)) return false;
     throw new PauseError('drain.no-target', {
@@ -191,7 +202,7 @@ function chooseDrainTarget(
     olderTargets: 'allow' as const,
     ...(planned === undefined ? {} : { planned }),
   };
-  // A node to which a move has already failed is only tried again if no other node can take the guest.
+  // A node to which this guest has already failed to migrate is only tried again if no other node can take the guest.
   const elsewhere = chooseMigrationTarget(guest, cluster, config, {
     ...options,
     exclude: records.get(guest.vmid).failedAttempts.map((attempt) => attempt.to),
@@ -200,8 +211,8 @@ function chooseDrainTarget(
 }
 
 /**
- * Returns the node to which the guest must return. For a guest that was moved here while another node was drained, that is its original
- * node.
+ * Returns the node to which the guest must be moved back later. This is its current node, unless the run has already moved the guest here
+ * from another node.
  */
 function getHomeNode(guest: GuestFacts, context: RunContext): string {
   const existing = findGuestTemporaryChange(guest.vmid, context);
@@ -252,7 +263,8 @@ export async function tryStartMoveToFreeCapacity(
   const obstacles = await getMigrationBlockersByNode(guest, cluster, drain.preconditions);
   if (obstacles === 'not-now') return false;
   if (obstacles[to] !== undefined) {
-    // We skip this move. Whether the drained guests still fit is checked when their targets are chosen.
+    // The move that would free capacity is skipped. Whether the drained node's guests still fit is checked later, when their targets are
+    // chosen.
     drain.records.get(guest.vmid).isCapacityMoveRejected = true;
     return false;
   }

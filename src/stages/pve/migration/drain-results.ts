@@ -43,9 +43,9 @@ export async function handleDrainMoveFailure(
   if (stoppedOn !== undefined) return change === undefined ? recordGuestStopped(move, stoppedOn, context) : undefined;
   if (how === 'start') {
     const failures = addFailedMoveAttempt(vmid, { to, why }, drain);
-    // The start is retried if it was cut off before `qm` or `pct` ran, for example by a power failure.
+    // The start is only retried if it was interrupted before `qm` or `pct` ran, for example by a power failure.
     const canRetry = !begun && failures < context.runtime.config.attempts.guest;
-    // If there is a fallback node, the next operation moves the guest back to it.
+    // The run does not pause yet if the start can be retried, or if the guest can be moved back to the node where it last ran.
     if (canRetry || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
     throw new PauseError('guest.lost', {
       what: `${title} was shut down for a move and now fails to start`,
@@ -53,14 +53,15 @@ export async function handleDrainMoveFailure(
       next: `start it manually on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
     });
   }
-  // The guest is stopped, so we only count the failure here. The run must start the guest again before it may pause.
+  // The guest is stopped, so the failure is only counted and the run does not pause here. The run must first start the guest again.
   if (how === 'offline-migration') return void addFailedMoveAttempt(vmid, { to, why }, drain);
-  // A guest that is visiting from another node still has to return there later.
+  // If an earlier drain moved the guest here from another node, the journal must still say that it has to go back to that node.
   if (change?.kind === 'guest-moved' && change.home !== from) await context.record({ type: 'loan.taken', loan: { ...change, to: from } });
   // The container may still stop after `pct` has timed out. It must then be started again, even if the run has been cancelled.
   else if (how === 'restart-migration' && (refusal === 'still-up' || refusal === 'cancelled'))
     await recordGuestStopped(move, from, context);
-  // The record is kept for a guest that received a shutdown request, because it may still stop and must then be started again.
+  // The journal's record of the move is closed, unless the guest received a shutdown request. Such a guest may still stop, and the record
+  // makes sure that it is then started again.
   else if (change !== undefined && change.kind !== 'ha-stopped' && !(change.kind === 'guest-stopped' && /^(shutdown|halt)$/.test(how)))
     await context.record({ type: 'loan.returned', loan: change, detail: 'it was not moved' });
   if (refusal === 'busy') {
@@ -72,10 +73,10 @@ export async function handleDrainMoveFailure(
 }
 
 /**
- * Returns normally if the guest may be tried again. A guest that has no attempts left but may still be shutting down gets extra time
- * instead.
+ * Pauses the run if the guest has used up its attempts to leave the node. If the guest may still be shutting down, it is first given extra
+ * time.
  *
- * @throws PauseError if the guest has used up its attempts.
+ * @throws PauseError
  */
 async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: DrainState): Promise<void> {
   const record = records.get(move.vmid);
@@ -100,7 +101,10 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
   record.pendingShutdown = { move, deadlineMs: clock.elapsed() + leftMs, pause: refusalPause };
 }
 
-/** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
+/**
+ * Tells the administrator how to stop a guest by hand. The advice differs for HA guests, because the HA manager restarts a guest that is
+ * shut down from inside, but not a guest that is stopped with `qm` or `pct`.
+ */
 function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, context: RunContext): string {
   const forceStop = `force it off with "${getGuestCliTool(kind)} stop ${vmid}" on ${from} (the run starts it again later)`;
   return findGuestTemporaryChange(vmid, context)?.kind === 'ha-stopped'
@@ -109,7 +113,7 @@ function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, context:
 }
 
 /**
- * Checks the guests that were given extra time to shut down. One that has stopped continues as if it had stopped in time.
+ * Checks the guests that were given extra time to shut down. A guest that has stopped by now is treated as if it had stopped in time.
  *
  * @param remaining The guests that still run on the node.
  * @throws PauseError if a guest's extra time is over.
@@ -127,8 +131,8 @@ export function checkPendingShutdowns(remaining: readonly GuestFacts[], { record
 }
 
 /**
- * A slow guest gets no extra time while other guests are already down, because that would extend their downtime. A storage server is an
- * exception, because its consumers cannot run without it.
+ * Returns whether waiting longer for this guest to shut down would extend the downtime of guests that are already stopped. The result is
+ * always `false` for a guest that serves storage, because the guests that use its storage cannot run without it anyway.
  */
 function wouldProlongDowntime({ vmid, from }: GuestMove, context: RunContext): boolean {
   if (findStorageServerGuest(vmid, context) !== undefined) return false;
@@ -143,7 +147,9 @@ function wasShutDown(vmid: number, context: RunContext): boolean {
   return last?.how === 'shutdown' && last.end === 'arrived';
 }
 
-/** Each distinct reason is listed once, together with the target nodes that it applies to. */
+/**
+ * Formats the failed attempts to move a guest. Each distinct reason is listed once, optionally with the target nodes that it applies to.
+ */
 function formatFailedAttempts(attempts: readonly FailedMoveAttempt[], withNodes: boolean): string {
   const reasons = [...new Set(attempts.map(({ why }) => why))];
   if (!withNodes) return reasons.join('; ');

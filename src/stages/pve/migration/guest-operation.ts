@@ -25,11 +25,11 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 
-/** A guest's own configuration can extend this timeout. A guest that does not shut down in time is left running and never killed. */
+/** How long a guest gets to shut down, unless its own configuration sets a longer timeout. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
 /**
- * How long a guest may take to stop after the last shutdown request, even if `qm` or `pct` has timed out earlier. Other guests may be down
- * while the run waits.
+ * How long the run keeps waiting for a guest to stop after the last shutdown request, even if `qm` or `pct` has already timed out. Other
+ * guests may be down during this wait.
  */
 export const shutdownGracePeriodMs = 10 * 60_000;
 
@@ -95,8 +95,8 @@ function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string):
 }
 
 /**
- * Uses the guest's configured shutdown timeout only if it is longer than our default. That setting tells Proxmox VE when to kill the guest,
- * whereas proxroll never kills a guest.
+ * Returns the guest's configured shutdown timeout or proxroll's default, whichever is longer. A shorter setting is ignored, because it only
+ * tells Proxmox VE when to kill the guest, and proxroll never kills a guest.
  */
 function getShutdownTimeoutS({ config }: GuestFacts): number {
   return Math.max(defaultShutdownTimeoutS, (config.known ? config.value.shutdownS : undefined) ?? 0);
@@ -140,7 +140,10 @@ const targetOfflineTimeoutMs = 60_000;
 const membershipPollIntervalMs = 10_000;
 
 interface WatchedOperation {
-  /** Times are monotonic (`clock.elapsed()`), so that a jump of the wall clock cannot cancel a healthy move. */
+  /**
+   * When this process first saw the operation. The time is monotonic (`clock.elapsed()`), so that a jump of the wall clock cannot make a
+   * healthy migration time out.
+   */
   readonly firstSeenMs: number;
   checkedAtMs: number;
   /** Set while the target node is not a member of the cluster. */
@@ -181,21 +184,24 @@ export function getMoveCancellationReason(unit: string, context: RunContext): st
 function getWatchedOperation(unit: string, context: RunContext): WatchedOperation {
   const units = getWatchedOperations(context);
   const now = context.runtime.ports.clock.elapsed();
-  // The first membership check is delayed, because most moves finish before it is needed.
+  // The first check of whether the target node is still in the cluster is delayed, because most migrations finish before then.
   const watched = units.get(unit) ?? { firstSeenMs: now, checkedAtMs: now + targetOfflineTimeoutMs - membershipPollIntervalMs };
   units.set(unit, watched);
   return watched;
 }
 
-/** The member list only counts while we have quorum, because an isolated node sees all other nodes as offline. */
+/**
+ * Returns whether the node has dropped out of the cluster. The result is `false` while the local node has no quorum, because an isolated
+ * node sees all other nodes as offline.
+ */
 async function hasLeftCluster(node: string, context: RunContext): Promise<boolean> {
   const members = await runQuery(getLocalShell(context), clusterMembersQuery);
   return members.kind === 'cluster' && members.quorate && !members.nodes.some(({ name, online }) => name === node && online);
 }
 
 /**
- * The transfer rate assumed for migration timeouts: one of several parallel copies on a gigabit link. It is deliberately low, because a
- * cancelled copy has to start over, and a container is down for the whole copy.
+ * The transfer rate that migration timeouts assume, which is the share of one of several parallel copies on a gigabit link. The rate is
+ * deliberately low, because a copy that times out has to start over, and a container is down for the whole copy.
  */
 const slowCopyBytesPerS = 20_000_000;
 

@@ -37,7 +37,10 @@ export interface GuestMoveRecord {
 
   /** Why the run has given up on bringing the guest back to its home node. The guest is left where it is. */
   strandedReason?: string;
-  /** Why the guest could not be moved home after it was stopped for that move. Once it runs again, this becomes its `strandedReason`. */
+  /**
+   * Why the guest could not be migrated back to its original node after it was shut down for that purpose. This becomes the
+   * `strandedReason` once the guest is running again.
+   */
   offlineMoveFailure?: string;
   /** Why the guest failed to start after returning to its home node. It is then moved back to the node where it last ran. */
   homeStartFailure?: string;

@@ -34,14 +34,15 @@ export function getHaServicesBeforeMaintenance(node: string, context: RunContext
   return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
 }
 
-/** Returns the current nodes of the HA guests that this node's maintenance moves, as a field for the step's journal entry. */
+/** Returns the node on which each HA guest from the drained node is now, in the form in which the drain step writes it to the journal. */
 export function getHaGuestLocations(
   node: string,
   guests: readonly GuestFacts[],
   context: RunContext,
 ): Pick<Extract<StepProbeResult, { yes: true }>, 'managed'> {
   const services = getHaServicesBeforeMaintenance(node, context);
-  // Maintenance is requested again after a pause. Guests that left the first time are then only known from the plan.
+  // A resumed run requests HA maintenance a second time. Guests that left the node during the first maintenance can then only be found in
+  // the plan.
   const nodePlan = context.state().plan?.tracks.find((other) => other.node === node);
   const planned = new Set(nodePlan?.guests.flatMap(({ vmid, way: direction }) => (direction === 'ha-manager' ? [vmid] : [])));
   const managed = guests
@@ -60,10 +61,10 @@ export function describePendingHaMaintenance(node: string, cluster: ClusterState
 }
 
 /**
- * Describes the services that the HA manager still has to move off the node, or is moving to it.
+ * Describes the HA services that the HA manager still has to move off the node, or is moving to it.
  *
- * The service state is used because a container is stopped while it moves, and would look as if it needed no evacuation. Services that are
- * stopped, in the error state or only queued to start do not count.
+ * The function goes by the state of the HA service instead of the guest's status, because a container is stopped while it migrates and
+ * would seem to need no move. Services that are stopped, in the error state or only queued to start are ignored.
  */
 export function describeActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): string | undefined {
   const here = new Set(guests.filter((guest) => guest.node === node).map(getHaServiceId));
@@ -80,9 +81,10 @@ export function describeActiveHaMoves(node: string, { guests, snapshot: cluster 
 /**
  * Describes a container that the HA manager has moved but not started yet, or returns `undefined` if there is none.
  *
- * The cluster-wide status dates from before the move, so each node that holds such a container is queried once.
+ * Each node that has received a container is queried directly, because the cluster-wide status may date from before the move.
  *
- * @param direction With `back`, containers on every node count, because the manager also stops those that then fail to move home.
+ * @param direction If this is `back`, containers on all nodes are checked, because the HA manager also stops containers that it then fails
+ * to move back.
  */
 export async function describePendingHaContainerStart(
   node: string,
@@ -109,7 +111,8 @@ export async function describePendingHaContainerStart(
 }
 
 /**
- * The HA manager never moves a service in the `error` state. A service on a lost node needs no check, because the manager recovers it.
+ * Pauses the run if an HA guest is in the `error` state, because the HA manager never moves such a guest. Guests on a failed node need no
+ * such check, because the HA manager recovers them.
  *
  * @throws PauseError
  */
@@ -147,8 +150,9 @@ function listStoppedHaGuests(node: string, guests: readonly GuestFacts[]): reado
 }
 
 /**
- * Pauses the run if a stale lock, such as one left by a power failure, keeps an HA guest down. The HA manager can neither start nor move
- * such a guest, and retries forever. The task list costs a pvesh process, so it is only read if a stopped guest is locked.
+ * Pauses the run if an HA guest stays down because of a stale lock, such as one left by a power failure. The HA manager can neither start
+ * nor move a locked guest, and retries forever. Reading the task list starts a slow `pvesh` process, so the list is only read if a stopped
+ * guest is locked.
  *
  * @throws PauseError
  */
@@ -174,10 +178,11 @@ const maxBusyHaMoveAttempts = 15;
 /**
  * Pauses the run if the HA manager has stopped a container and repeatedly fails to move it.
  *
- * The manager stops a container before it knows whether the move will work, and does not restart it on a node in maintenance. It retries
- * forever, and the container stays down (`migrate` in PVE::HA::Resources::PVECT, `next_state_started` in PVE::HA::Manager). A running
- * replication gets more attempts, because it usually takes only minutes. The task list costs a pvesh process, so it is only read if an
- * unlocked container is down.
+ * The HA manager stops a container before it knows whether the move will work, and does not restart it on a node in maintenance. The
+ * manager then retries forever while the container stays down (`migrate` in PVE::HA::Resources::PVECT, `next_state_started` in
+ * PVE::HA::Manager). More failures are tolerated if a running replication causes them, because replication usually takes only minutes.
+ *
+ * Reading the task list starts a slow `pvesh` process, so the list is only read if an unlocked container is down.
  *
  * @throws PauseError
  */
@@ -265,7 +270,7 @@ export async function describeFailedHaMoves(
 }
 
 /**
- * Reads the migration tasks that have failed since the given step began. This costs one pvesh process.
+ * Reads the migration tasks that have failed since the given step began, using a single `pvesh` call.
  *
  * @returns A function that selects the tasks of one guest, oldest first.
  */
@@ -299,7 +304,7 @@ async function readTaskLog(task: ClusterTask, context: RunContext): Promise<stri
   try {
     return await runQuery(getHostShell(context, task.node), taskLogQuery(task));
   } catch (error) {
-    // An unreadable log is tolerated. This call only serves to rethrow errors that indicate a bug.
+    // An unreadable task log is not an error. This call rethrows only errors that indicate a bug, and its result is not needed.
     errorToUnknownValue(error);
     return undefined;
   }

@@ -1,4 +1,4 @@
-/** Brings back HA guests that the HA manager will not move home or start by itself. */
+/** Moves HA guests back to their original node, or starts them again, in the cases where the HA manager does not do so by itself. */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { haResourcesQuery, requestHaMove, requestHaState } from '../../../clients/proxmox/ha-manager.ts';
@@ -26,7 +26,8 @@ export async function restoreHaRequestedState(
   context: RunContext,
 ): Promise<void> {
   const sid = getHaServiceId({ kind: change.guest, vmid: change.vmid });
-  // While the home node is in maintenance, the HA manager would start the guest on another node.
+  // The state is not restored while the guest's original node is in HA maintenance, because the HA manager would start the guest on another
+  // node.
   const isUsed = !cluster.ha.known || cluster.ha.value.kind === 'used';
   if (
     listHaServices(cluster).find((service) => service.sid === sid)?.requested === change.requested ||
@@ -65,7 +66,7 @@ export async function recordStrandedHaGuests(
   for (const guest of guests) {
     if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestTemporaryChange(guest.vmid, context) !== undefined)
       continue;
-    // The cluster's status of a guest on an offline node is minutes old.
+    // Guests on offline nodes are skipped, because their reported status may be minutes old.
     if (!needsEvacuation(guest) || !getNodeOrThrow(cluster, guest.node).online) continue;
     const { vmid, kind } = guest;
     const change = { vmid, guest: kind, title: formatGuestTitle(guest), home: node } as const;
@@ -75,14 +76,17 @@ export async function recordStrandedHaGuests(
   }
 }
 
-/** If the HA rules prefer the guest's current node, the HA manager would undo our move. */
+/**
+ * Returns whether the guest's HA rules rank `node` at least as high as its current node. Otherwise the HA manager would undo a move to
+ * `node`.
+ */
 function isNodeAtLeastAsPreferred(guest: GuestFacts, node: string, cluster: ClusterState): boolean {
   const priorities = getHaNodePriorities(guest, cluster);
   const priority = priorities[node];
   return priority !== undefined && priority >= (priorities[guest.node] ?? priority);
 }
 
-/** Asks the HA manager to move a guest home. Without failback, the guest would otherwise stay where the manager put it. */
+/** Asks the HA manager to move a guest back to its original node. A guest without HA failback would otherwise stay where it is. */
 export async function requestHaMoveHome(
   guest: GuestFacts,
   change: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,

@@ -39,10 +39,10 @@ import { pollGuestOperation, type GuestOperationResult } from './operation-resul
 export interface MigrationStepState<S extends Step = Step> {
   readonly step: S;
   readonly context: RunContext;
-  /** This is a monotonic time (`clock.elapsed()`). */
+  /** When the step began, as a monotonic time (`clock.elapsed()`). */
   readonly beganAtMs: number;
   readonly records: GuestMoveRecords;
-  /** The run pauses with this error as soon as no operation is active. */
+  /** A pending pause. The error is thrown as soon as all running migrations, shutdowns and starts have finished. */
   pause: PauseError | undefined;
   lastPoll: GuestPollState;
 }
@@ -67,12 +67,16 @@ export type FailedGuestOperation = Extract<GuestOperationResult, { kind: 'stayed
 
 /** A strategy decides where guests belong and what happens when an operation fails. */
 export interface GuestMoverStrategy {
-  /** The mover calls this when `qm` or `pct` has reported success, before it verifies the guest's state. */
+  /** Called when `qm` or `pct` has reported success, before the guest's state is verified. */
   onCommandSuccess?(move: GuestMove): void;
   onArrived(move: GuestMove, node: string): Promise<void>;
-  /** @throws PauseError if the administrator has to decide. */
+  /**
+   * Called when a migration, shutdown or start has failed.
+   *
+   * @throws PauseError if the administrator has to decide how to continue.
+   */
   onFailed(move: GuestMove, result: FailedGuestOperation): Promise<void>;
-  /** Ends the round early without observing the cluster, or returns `undefined` to continue with `dispatch`. */
+  /** Returns a result to end this polling round without reading the cluster state, or `undefined` to continue with `dispatch`. */
   finishEarly(activeMoves: readonly GuestMove[]): Promise<GuestMoverRoundResult | undefined> | GuestMoverRoundResult | undefined;
   /** Observes the cluster and starts the operations that are possible now. */
   dispatch(activeMoves: readonly GuestMove[]): Promise<{ readonly done: true } | MoveDispatchResult>;
@@ -80,10 +84,10 @@ export interface GuestMoverStrategy {
 
 export interface MoveDispatchResult {
   readonly done: false;
-  /** This tells the user what the step is waiting for. */
+  /** A description, shown to the user, of what the step is waiting for. */
   readonly seen: string;
   readonly waiting: readonly GuestFacts[];
-  /** True if a waiting guest has no operation in progress and may need one, or if a guest may start without any action of ours. */
+  /** True if a waiting guest has no migration, shutdown or start in progress and may need one, or if a guest may start by itself. */
   readonly hasIdleGuests: boolean;
   /** True if the concurrency limit allows another move. */
   readonly hasFreeSlot: boolean;
@@ -95,10 +99,10 @@ export interface MoveDispatchResult {
 export const guestMoverPollIntervalMs = 1000;
 
 /**
- * Runs rounds until the strategy is done or the deadline has passed.
+ * Polls and starts guest operations in a loop, until the strategy reports that it is done or the deadline has passed.
  *
- * A round that fails with a transient error counts as not done. If such errors persist, one warning is logged. Active operations keep
- * running when this function throws.
+ * An iteration that fails with a transient error is retried, and one warning is logged if such errors persist. Operations that have already
+ * started keep running if this function throws.
  *
  * @param deadlineMs A monotonic time (`clock.elapsed()`).
  * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
@@ -139,7 +143,7 @@ export async function moveGuests(
         buildStuckWarning(step, result.seen, now - lastResponseMs, leftMs);
       if (warning !== undefined) await context.record(warning);
       activeWarning = warning;
-      // Our own warning changed the journal, which must not count as progress.
+      // Progress is detected by changes to the journal, so the entry for the warning that was just logged must be excluded.
       lastProgress = { ...lastProgress, state: context.state() };
     }
     // We poll without backoff during an offline move, because the guest stays down until its next operation starts.
@@ -163,8 +167,8 @@ async function catchTransientError(
 }
 
 /**
- * How long a transient error must persist before a warning is logged. This is longer than for an unreachable node, because such errors
- * often clear by themselves.
+ * How long a transient error must persist before a warning is logged. The delay is longer than the one for an unreachable node, because
+ * transient errors often clear by themselves.
  */
 const stuckWarningDelayMs = 5 * 60_000;
 
@@ -178,7 +182,8 @@ function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs
 async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {
   const { context } = mover;
   const { clock } = context.runtime.ports;
-  // Operations are polled before the cluster is observed. A guest that arrives in between still counts as moving and is not sent twice.
+  // Running operations are polled before the cluster state is read. In this order, a guest whose migration ends between the two still
+  // counts as migrating, so it is not migrated a second time.
   for (const move of getActiveGuestMoves(context)) await pollAndHandleMove(move, mover, strategy);
   const activeMoves = listAwaitedMoves(mover);
   const finishEarly = await strategy.finishEarly(activeMoves);
@@ -240,7 +245,7 @@ function mergePauses({ code, reason }: PauseError, { reason: other, draft }: Pau
   });
 }
 
-/** @returns The number of failed attempts for this guest so far. */
+/** Records a failed attempt to move the guest, and returns how many of its attempts have failed so far. */
 export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: MigrationStepState): number {
   const record = records.get(vmid);
   record.failedAttempts = [...record.failedAttempts, attempt];

@@ -49,7 +49,7 @@ export async function getNextOfflineMovePhase(guest: GuestFacts, context: RunCon
 function getPhaseAfter(last: GuestMove, moves: readonly GuestMove[], { node }: GuestFacts): 'move' | 'start' | undefined {
   switch (last.how) {
     case 'halt':
-      // This includes a guest that only stopped after its shutdown had timed out.
+      // The guest is moved next, even if it only stopped after its shutdown command had timed out.
       return 'move';
     case 'restart-migration':
       // After a failed restart migration, the container may have stopped late on its source, or be on its target without having started.
@@ -85,7 +85,7 @@ export function findOnlineFallbackNode(
   return fallbackNode !== undefined && getNodeOrThrow(cluster, fallbackNode).online ? fallbackNode : undefined;
 }
 
-/** Each of these operations begins a new move. All other operations continue the current one. */
+/** The operations that take a guest off its node and so begin a new move. Any other operation is a later phase of the same move. */
 const departureOperations: readonly GuestOperation[] = ['halt', 'restart-migration', 'live-migration', 'disk-migration'];
 
 function listOperationsSinceDeparture(moves: readonly GuestMove[]): readonly GuestMove[] {
@@ -93,7 +93,9 @@ function listOperationsSinceDeparture(moves: readonly GuestMove[]): readonly Gue
   return startIndex < 0 ? [] : moves.slice(startIndex);
 }
 
-/** Lists the failed starts on nodes other than the source. A start whose command never ran does not count. */
+/**
+ * Lists the failed attempts to start the guest on a node other than the one it left. Attempts in which `qm` or `pct` never ran are omitted.
+ */
 function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly GuestMove[] {
   return operations.filter(
     ({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== operations[0]?.from,

@@ -38,14 +38,14 @@ export type GuestOperationResult =
   /** The operation failed. Unless `stoppedOn` is set, the guest is on the same node and in the same state as before. */
   | {
       readonly kind: 'stayed';
-      /** This is usually the error message of `qm` or `pct`. */
+      /** Why the operation failed, which is usually the error message of `qm` or `pct`. */
       readonly why: string;
       readonly refusal: GuestCommandFailureKind | 'cancelled';
       /** False if `qm` or `pct` was never started. */
       readonly begun: boolean;
       /**
-       * The failure left the guest stopped on this node, where the next operation starts it. This happens when a container is moved but not
-       * started, or when the guest's node goes down.
+       * The node on which the failure left the guest stopped, and on which it will be started next. This is set if a container was migrated
+       * but did not start, or if the guest's node went down.
        */
       readonly stoppedOn?: string;
     };
@@ -68,7 +68,7 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
     return { kind: 'working' };
   }
   if (state.kind === 'succeeded') onSuccess?.();
-  // The log of a command that we cancelled only mentions a signal, so we report our own reason.
+  // If proxroll cancelled the command, its log only mentions a signal, so the reason for the cancellation is reported instead.
   const cancelled = state.kind === 'succeeded' ? undefined : getMoveCancellationReason(unit, context);
   const why =
     cancelled ?? (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `its systemd unit ${unit} has disappeared` : undefined);
@@ -82,8 +82,8 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   if (location.kind === 'stayed' && log !== undefined) await saveGuestOperationLog(move, log, context);
   if (state.kind !== 'absent') await removeSystemdJob(shell, unit, state.kind);
   const { vmid, title } = move;
-  // Only pauses that began during the operation are subtracted from its duration. An operation can also start during a pause, when a paused
-  // run is cancelled.
+  // The operation's duration excludes only those pauses of the run that began after the operation started. An earlier pause must not be
+  // subtracted, because cancelling a paused run starts operations while that pause is still open.
   const pauses = context.state().pauses.filter(({ startedAtMs }) => startedAtMs > move.startedAtMs);
   const tookMs = getActiveDurationMs(move.startedAtMs, context.runtime.ports.clock.now(), pauses);
   if (location.kind === 'arrived') await context.record({ type: 'guest.arrived', vmid, title, on: location.on, tookMs });
@@ -106,7 +106,10 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   return location.kind === 'stayed' ? { ...location, refusal, begun: state.kind !== 'absent' } : location;
 }
 
-/** A retry that never reached the guest does not take back the shutdown request before it. */
+/**
+ * Returns whether this operation retries a shutdown that may still be in progress. The earlier shutdown request stays in effect even if the
+ * retry never reaches the guest.
+ */
 function repeatsPendingShutdown({ vmid, how, from, startedAtMs }: GuestMove, context: RunContext): boolean {
   const previous = listMovesOfGuest(context.state(), vmid).at(-2);
   return (
@@ -114,16 +117,20 @@ function repeatsPendingShutdown({ vmid, how, from, startedAtMs }: GuestMove, con
   );
 }
 
-/** `qm` and `pct` stop waiting at their timeout, but the guest continues to shut down. */
+/**
+ * Returns whether the guest may still stop although the operation failed. `qm` and `pct` stop waiting at their timeout, but the guest
+ * continues to shut down.
+ */
 function mayStopLater({ how }: GuestMove, refusal: GuestCommandFailureKind | 'cancelled', log: string): boolean {
   if (how === 'restart-migration') return refusal === 'still-up';
   return (how === 'shutdown' || how === 'halt') && !didCommandFailBeforeTouchingGuest(log);
 }
 
 /**
- * Guests cannot start without quorum, and a guest that we stopped must not stay down because of a short network outage.
+ * Retries starting a guest once its node has quorum again. Guests cannot start without quorum, and a guest that the run has stopped must
+ * not stay down because of a short network outage.
  *
- * @throws UnreadableStateError until the node has quorum again.
+ * @throws UnreadableStateError as long as the node has no quorum.
  */
 async function retryStartWhenQuorate(move: GuestMove, unit: string, context: RunContext): Promise<void> {
   const { title, from } = move;
@@ -163,7 +170,8 @@ async function locateGuest(
   const isUp = current.status.kind === 'running' || (current.status.kind === 'paused' && (move.paused !== false || why === undefined));
   if (node === move.to && hasExpectedStatus(move, current, isUp)) return { kind: 'arrived', on: node };
   const wasDown = move.how === 'start' || move.how === 'offline-migration';
-  // A stopped guest may have been started in the meantime, by its booting node or by an administrator. That is not an error.
+  // A guest that was stopped before the operation may be running now, because an administrator or its booting node started it. That is not
+  // an error.
   const asBefore = isUp || (wasDown && current.status.kind === 'stopped');
   // A guest that stopped after the command had timed out is handled by the next operation.
   const stoppedLate = current.status.kind === 'stopped' && log !== undefined && mayStopLater(move, classifyGuestCommandFailure(log), log);
@@ -172,7 +180,7 @@ async function locateGuest(
   if (node !== move.to && move.how === 'start' && current.status.kind === 'stopped')
     return { kind: 'stayed', why: `someone moved it to ${node} before it started`, stoppedOn: node };
   if (node !== move.to && asBefore) return { kind: 'arrived', on: node };
-  // Starting the container is the last thing that `pct migrate` does. If it did not get that far, our next operation starts it.
+  // `pct migrate` starts the container as its last action. If the command failed before that, proxroll starts the container itself.
   if (node === move.to && move.how === 'restart-migration' && current.status.kind === 'stopped' && current.lock === undefined)
     return { kind: 'stayed', why: `it was migrated but did not start: ${why ?? 'the command reported success'}`, stoppedOn: node };
   if (node === move.to && why === undefined && current.status.kind === 'stopped' && (await wasStoppedBeforeMigration(move, context)))
@@ -195,7 +203,9 @@ async function locateGuest(
   });
 }
 
-/** If someone stopped the VM just before its migration, `qm` logs that and migrates it offline. */
+/**
+ * Returns whether someone stopped the VM just before its live migration began. In that case `qm` logs a notice and migrates the VM offline.
+ */
 async function wasStoppedBeforeMigration(move: GuestMove, context: RunContext): Promise<boolean> {
   const log = await runQuery(getHostShell(context, move.from), unitLogQuery(getGuestOperationUnit(move, context), maxJobLogLines));
   return log.includes("VM isn't running. Doing offline migration");
@@ -227,9 +237,9 @@ function formatGuestState(node: string, state: Extract<GuestStatusOnNode, { kind
 /**
  * Removes the `migrate` lock that an interrupted migration leaves behind, for example after a power failure.
  *
- * A locked guest can neither start nor move, even when its node boots, and Proxmox VE never removes the lock by itself. The HA manager
- * unlocks the guests of a fenced node in the same way. Unlocking is safe because anyone else's migration would show up as a task, and no
- * new one can start while the lock exists.
+ * A locked guest can neither start nor move, even when its node boots, and Proxmox VE never removes the lock by itself. Unlocking is safe
+ * if no task is working on the guest: a migration by someone else would show up as a task, and the lock prevents a new one from starting.
+ * The HA manager unlocks the guests of a fenced node in the same way.
  *
  * @throws UnreadableStateError while a task is working on the guest.
  */

@@ -19,15 +19,18 @@ import {
 
 export interface MigrationPreconditionCache {
   readonly context: RunContext;
-  /** The key is the VMID. The value is `unavailable` if Proxmox VE could not be queried about the guest. */
+  /** Proxmox VE's migration preconditions by VMID. The value is `unavailable` if the query for that guest failed. */
   readonly answers: Map<number, MigrationPreconditions | 'unavailable'>;
 }
 
-/** Holds the answers that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
+/** Holds the migration preconditions that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
 const getPrefetchedCaches = createPerRunState(
   () => new Map<string, { readonly atMs: number; readonly preconditions: MigrationPreconditionCache }>(),
 );
-/** Answers fetched before a drain expire after this time. Answers fetched during a drain stay valid until it ends, even after hours. */
+/**
+ * Migration preconditions that were prefetched before a drain expire after this time. Those fetched during a drain stay valid until the
+ * drain ends, even if it takes hours.
+ */
 const prefetchMaxAgeMs = 10 * 60_000;
 
 export function hasPrefetchedPreconditions(node: string, context: RunContext): boolean {
@@ -53,7 +56,10 @@ export function takeMigrationPreconditionCache(node: string, context: RunContext
   return cached?.preconditions ?? { context, answers: new Map() };
 }
 
-/** Queries all uncached guests in parallel. After a transient error, the guest is queried again just before it moves. */
+/**
+ * Fetches the migration preconditions of all guests that are not cached yet, in parallel. If a query fails with a transient error, it is
+ * repeated just before that guest migrates.
+ */
 export async function prefetchMigrationPreconditions(
   guests: readonly GuestFacts[],
   cluster: ClusterState,
@@ -71,9 +77,9 @@ export async function prefetchMigrationPreconditions(
 }
 
 /**
- * Returns Proxmox VE's reasons against migrating the guest, by target node.
+ * Returns, for each target node, the reasons why Proxmox VE would refuse to migrate the guest there.
  *
- * @returns `not-now` if the guest is locked or has just moved, which the next observation will show.
+ * @returns `not-now` if the guest is locked or has just moved. The caller should then try again with a fresh cluster state.
  */
 export async function getMigrationBlockersByNode(
   guest: GuestFacts,

@@ -33,8 +33,9 @@ export function listGuestsBlockingDrain(
 /**
  * Returns the guests that are really running.
  *
- * The cluster-wide status is up to ten seconds old. A guest is therefore queried directly if this run has stopped or started it, or if this
- * run has moved it and it is reported as stopped: someone may have started it by hand.
+ * The cluster-wide status is up to ten seconds old, so a guest is queried directly on its node in two cases:
+ * - This run has stopped or started the guest.
+ * - This run has moved the guest and it is reported as stopped, because someone may have started it by hand.
  *
  * @param guests The candidates, including those that are reported as stopped.
  */
@@ -60,7 +61,10 @@ export async function listGuestsStoppedMidMove(guests: readonly GuestFacts[], co
   return found;
 }
 
-/** Lists the running guests with the policy `leave`, which stop when their node reboots, unless they are already journaled. */
+/**
+ * Lists the running guests that will stop when the node reboots because their policy is `leave`. Guests that are already recorded in the
+ * journal are omitted.
+ */
 export function listGuestsStoppingWithNode(
   node: string,
   { guests, snapshot: cluster }: ClusterWithGuests,
@@ -75,7 +79,7 @@ export function listGuestsStoppingWithNode(
   );
 }
 
-/** Journals the guests that stop with their node, so that the run makes sure that they start again. */
+/** Records in the journal which guests will stop when the node reboots, so that the run can make sure that they start again afterwards. */
 export async function recordGuestsStoppingWithNode(node: string, observed: ClusterWithGuests, context: RunContext): Promise<void> {
   for (const guest of listGuestsStoppingWithNode(node, observed, context)) {
     const change = { kind: 'guest-left', vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
@@ -113,7 +117,10 @@ export function mayStartGuestYet(guest: GuestFacts, others: readonly GuestFacts[
   return others.every((other) => !startsBefore(other, guest, others, cluster));
 }
 
-/** A guest that serves storage starts before its consumers, whatever their `startup` order says. */
+/**
+ * Returns whether `first` must start before `second`. A guest that serves storage starts before the guests that use it, regardless of their
+ * `startup` order.
+ */
 function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], cluster: ClusterState): boolean {
   const deeperBy = getStorageDependencyDepth(second, all, cluster) - getStorageDependencyDepth(first, all, cluster);
   return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;

@@ -9,7 +9,7 @@ import type { GuestMove, RunState } from '../../../engine/journal/run-state.ts';
 import { listMigrationTargets } from '../placement/targets.ts';
 import { getActiveGuestMoves } from './guest-operation.ts';
 
-/** The key is a node name for memory, and `NODE/STORAGE` for storage. */
+/** Reserved bytes, keyed by node name for memory and by `NODE/STORAGE` for disk space. */
 export type ReservedBytesByTarget = Readonly<Record<string, number>>;
 
 function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): ReservedBytesByTarget {
@@ -67,12 +67,12 @@ export function findPlannedTargetNode(guest: GuestFacts, node: string, state: Pi
 }
 
 /**
- * Lists the planned moves that free capacity on other nodes and have not happened yet, in plan order.
+ * Lists the planned migrations that free capacity on other nodes and have not happened yet, in plan order.
  *
- * A guest that is not where the plan expects it is skipped, because someone else has moved it. Capacity is checked again for each drained
- * guest anyway.
+ * A guest is skipped if it is not on the node where the plan expects it, because someone else has moved it. Skipping is safe, because free
+ * capacity is checked again before each guest leaves the drained node.
  *
- * @param hasFailed Tells whether a move of the guest has already failed during this drain.
+ * @param hasFailed Returns whether a migration of the guest has already failed during this drain.
  */
 export function listPendingMovesToFreeCapacity(
   node: string,
@@ -92,10 +92,10 @@ function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): 
 }
 
 /**
- * Returns the reasons why the guest no longer fits on its home node.
+ * Returns the reasons why the guest no longer fits on its original node.
  *
- * If the node only runs its original guests, they always fit, however full it was before. But administrators tend to put new guests on an
- * empty node, so the usual memory check applies if other guests have appeared there.
+ * A guest always fits if that node runs only the guests that it had before the drain, however full it was then. Administrators tend to put
+ * new guests on an empty node, so the usual memory check applies if other guests have appeared there.
  */
 export function listReasonsGuestNoLongerFitsHome(
   guest: GuestFacts,
@@ -115,7 +115,8 @@ export function listReasonsGuestNoLongerFitsHome(
 }
 
 /**
- * Returns the guests that ran on the node at planning time or were moved off it, except those that were only visiting from another node.
+ * Returns the VMIDs of the guests that belong on the node: those that ran there when the plan was made or were moved off it later. Guests
+ * that the run had temporarily moved there from another node are excluded.
  */
 function getResidentVmids(node: string, context: RunContext): ReadonlySet<number> {
   const { plan, guests, loans } = context.state();

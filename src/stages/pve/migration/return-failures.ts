@@ -8,8 +8,11 @@ import { formatGuestLogHint } from './guest-operation.ts';
 import type { GuestMoveRecord } from './guest-records.ts';
 
 /**
- * `at-once` and `later` retry the operation. `start-here` starts the stopped guest on its current node. `stays` leaves the guest as it is
- * and reports it. `lost` means that the guest stopped during its move and does not start again.
+ * What to do after a guest has failed to return to its original node:
+ * - `at-once` and `later` retry the operation.
+ * - `start-here` starts the stopped guest on its current node.
+ * - `stays` leaves the guest as it is and reports it.
+ * - `lost` reports that the guest stopped during its move and does not start again.
  */
 export type GuestReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'stays' | 'lost';
 
@@ -20,7 +23,8 @@ export type GuestReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'sta
 const maxDelayedStartAttempts = 5;
 
 /**
- * `pct migrate` tests SSH to the target before it stops the container (`prepare` in PVE::LXC::Migrate), so these errors cause no downtime.
+ * Matches the errors for a failed SSH connection to the target node. These failures cause no downtime, because `pct migrate` tests the
+ * connection before it stops the container (`prepare` in PVE::LXC::Migrate).
  */
 const sshRefusedPattern = /^(ssh: |Host key verification failed|Can't connect to destination address)/;
 
@@ -29,13 +33,17 @@ export interface GuestReturnFailure {
   /** False if `qm` or `pct` never ran, for example because SSH was refused. The guest is unaffected in that case. */
   readonly begun: boolean;
   readonly why: string;
-  /** The count includes this failure. */
+  /** How many attempts have failed for this guest, including this one. */
   readonly failures: number;
   /** True if the guest was moved away while it ran, and false if the run only stopped it. */
   readonly wasMoved: boolean;
 }
 
-/** @param maxAttempts The value of `attempts.guest` in the configuration. */
+/**
+ * Decides whether to retry, start the guest where it is, or give up after a guest has failed to return to its original node.
+ *
+ * @param maxAttempts The value of `attempts.guest` in the configuration.
+ */
 export function chooseActionAfterFailedGuestReturn(
   { how, begun, why, failures, wasMoved }: GuestReturnFailure,
   maxAttempts: number,
@@ -49,7 +57,7 @@ export function chooseActionAfterFailedGuestReturn(
     case 'offline-migration':
       return begun || isLast ? 'start-here' : 'at-once';
     case 'halt':
-      // Another attempt would interrupt the guest again.
+      // The operation is not retried if its command has already run, because another attempt would interrupt the guest again.
       return begun || isLast ? 'stays' : 'at-once';
     case 'restart-migration':
       if (isLast || (begun && !sshRefusedPattern.test(why))) return 'stays';
@@ -65,13 +73,13 @@ export function chooseActionAfterFailedGuestReturn(
   }
 }
 
-/** A missing ISO image or disk (`activate_volume` in PVE::Storage::Plugin) is a problem of one guest, not of the node. */
+/**
+ * Matches the start error for a missing ISO image or disk (`activate_volume` in PVE::Storage::Plugin). Such an error concerns only one
+ * guest and does not mean that the node is broken.
+ */
 const missingVolumePattern = /volume '[^']+' does not exist/;
 
-/**
- * Lists the guests that failed to start on the node for a reason that may affect other guests too.
- 
- */
+/** Lists the guests that failed to start on the node for a reason that may affect other guests too. */
 export function listFailedGuestStarts(
   { guests }: Pick<RunState, 'guests'>,
   node: string,

@@ -34,7 +34,10 @@ export async function detectHostRebootSinceMove(
   return (await isGuestUp(guest, context)) ? undefined : 'autostart-over';
 }
 
-/** systemd forces a shutdown after 30 minutes (`JobTimeoutSec` of poweroff.target). A guest that still runs then never got the request. */
+/**
+ * The longest time that a guest's shutdown can take, because systemd forces the power-off after 30 minutes (`JobTimeoutSec` of
+ * poweroff.target). A guest that is still running after that time never received the shutdown request.
+ */
 const maxShutdownDurationMs = 30 * 60_000;
 
 /**
@@ -54,12 +57,15 @@ export async function findPendingShutdownStartMs(
   const now = await runQuery(getHostShell(context, guest.node), guestStatusQuery(guest));
   if (now.kind === 'not-here') throw new UnreadableStateError(`${formatGuestTitle(guest)} has just left ${guest.node}`);
   if (now.status.kind === 'stopped') return undefined;
-  // A guest reports no uptime during its first second.
+  // The uptime defaults to 0, because Proxmox VE reports none during a guest's first second.
   const { uptimeS = 0 } = now;
   return nowMs - uptimeS * 1000 < askedAtMs || (await wasLiveMigratedWithoutRestart(guest, askedAtMs, context)) ? askedAtMs : undefined;
 }
 
-/** A live migration resets the VM's uptime, because it starts a new QEMU process, but a shutdown in progress continues on the target. */
+/**
+ * Returns whether the VM was live-migrated, but not restarted, since `sinceMs`. A live migration resets the VM's uptime just as a restart
+ * does, but a shutdown that is in progress continues on the target node.
+ */
 async function wasLiveMigratedWithoutRestart({ kind, vmid }: GuestFacts, sinceMs: number, context: RunContext): Promise<boolean> {
   if (kind !== 'qemu') return false;
   const tasks = await listTaskTypesSince(vmid, sinceMs, context);
@@ -74,7 +80,7 @@ async function listTaskTypesSince(vmid: number, sinceMs: number, context: RunCon
 function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFacts, context: RunContext): number | undefined {
   if (!mayInvolveGuestShutdown(change)) return undefined;
   if (change.askedAtMs !== undefined) return change.askedAtMs;
-  // A moved guest is only ever shut down in order to move it home.
+  // A guest that the run has migrated is only shut down for its offline move back, so only that shutdown can be pending.
   if (change.kind === 'guest-moved') return findTimedOutShutdownStartMs(guest, change, context);
   const { loanedAtMs, guests } = context.state();
   const takenAtMs = loanedAtMs[getTemporaryChangeId(change)] ?? 0;
@@ -82,7 +88,8 @@ function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFac
   // No shutdown is pending if a later operation has succeeded, or if the shutdown command never ran.
   if (last !== undefined && (last.end !== 'stayed' || last.begun === false)) return undefined;
   if (last === undefined) return takenAtMs;
-  // The wall clock may have jumped forward during the operation. No command waits longer than the grace period.
+  // The request is dated no earlier than one grace period before the operation ended. No command waits longer than that, so a larger gap
+  // means that the wall clock jumped forward.
   return Math.max(last.startedAtMs, (last.endedAtMs ?? 0) - shutdownGracePeriodMs);
 }
 
@@ -93,9 +100,10 @@ export function mayInvolveGuestShutdown(
 }
 
 /**
- * Returns why nothing is left to do for the guest, or `undefined` if it still has to be moved or started.
+ * Checks whether a moved or stopped guest needs no further action. The guest's status is confirmed directly on its node, because the
+ * cluster-wide status may be stale.
  *
- * The guest's status is confirmed directly on its node before it counts as done, because the cluster-wide status may be stale.
+ * @returns The reason why no action is needed, or `undefined` if the guest still has to be moved or started.
  */
 export async function checkGuestReturnComplete(
   change: TemporaryGuestChange,
@@ -111,20 +119,21 @@ export async function checkGuestReturnComplete(
     case 'guest-stopped':
       if (!(await isGuestUp(guest, context))) return undefined;
       if (!wasMovedOffline(guest, change, context)) return 'it is running';
-      // The guest was moved while stopped and then started by someone else or by that node. It now returns like any other moved guest.
+      // The guest was migrated while it was stopped, and an administrator or its new node has since started it. From now on it is treated
+      // like any other running guest that has to move back.
       await context.record({ type: 'loan.taken', loan: { ...change, kind: 'guest-moved', to: guest.node } });
       return undefined;
     case 'ha-moved':
       if (guest.node === change.home && guest.lock !== 'migrate') return 'it is back';
       if (guest.ha === undefined) {
-        // Someone has removed the guest from HA, so we have to move it home ourselves.
+        // Someone has removed the guest from HA, so proxroll has to migrate it back itself.
         const { kind: _kind, ...own } = change;
         await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...own, to: guest.node } });
         return undefined;
       }
       return guest.ha.requested === 'started' ? undefined : `someone else stopped it on ${guest.node}`;
     case 'ha-stopped':
-      // The guest is not protected until the HA manager is in charge of it again.
+      // The guest only counts as restored once its original HA state is requested again, because HA does not protect it until then.
       if (guest.ha?.requested !== change.requested) return undefined;
       return (await isGuestUp(guest, context)) ? 'it is running' : undefined;
     case 'guest-left':
@@ -161,7 +170,7 @@ export async function recordManuallyStoppedGuests(node: string, context: RunCont
   }
 }
 
-/** Returns when the guest was last asked to shut down for its move home, if that shutdown timed out. */
+/** Returns when the guest was last asked to shut down for the move back to its original node, provided that this shutdown timed out. */
 export function findTimedOutShutdownStartMs(
   { vmid, node }: GuestFacts,
   change: TemporaryGuestChange,
@@ -211,7 +220,11 @@ function wasMovedOffline(guest: GuestFacts, change: TemporaryGuestChange, contex
     .guests.some(({ vmid, how, end, to }) => vmid === guest.vmid && how === 'offline-migration' && end === 'arrived' && to === guest.node);
 }
 
-/** @param lock The lock that blocks the guest, if there is one. Only the administrator may remove it. */
+/**
+ * Logs a warning that a guest could not be moved back or started again.
+ *
+ * @param lock The lock that blocks the guest, if there is one. Only the administrator may remove it.
+ */
 export async function warnAboutStrandedGuest(
   change: TemporaryGuestChange,
   why: string,

@@ -1,4 +1,7 @@
-/** A guest that serves storage may stop minutes after its shutdown command has timed out. Its consumers must not be started in between. */
+/**
+ * Waits for the slow shutdown of a guest that serves storage to other guests. Such a guest may stop minutes after its shutdown command has
+ * timed out, and the guests that use its storage must not be started in the meantime.
+ */
 import { guestToMachineIdentity, listServedStorages } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -14,9 +17,10 @@ export function findStorageServerGuest(vmid: number, context: RunContext): Guest
 }
 
 /**
- * Follows a storage server that may still be shutting down, until it has stopped or its grace period is over.
+ * Checks whether a guest that serves storage may still be shutting down. The run waits for such a guest until it has stopped or its grace
+ * period is over.
  *
- * @returns The server's title while the run has to wait for it.
+ * @returns The title of that guest, or `undefined` if there is nothing to wait for.
  */
 export async function followStorageServerShutdown(context: RunContext): Promise<string | undefined> {
   const state = context.state();
@@ -25,7 +29,8 @@ export async function followStorageServerShutdown(context: RunContext): Promise<
     const ageMs = context.runtime.ports.clock.now() - move.startedAtMs;
     const guest = findStorageServerGuest(move.vmid, context);
     if (guest === undefined || ageMs < 0 || ageMs >= shutdownGracePeriodMs) continue;
-    // Repeating the shutdown of a stopped guest ends at once and journals it as stopped, so that a pause starts it again.
+    // If the guest has stopped by now, its shutdown is repeated. The repeated shutdown succeeds at once and records the guest as stopped in
+    // the journal, so that the guest is started again when the run pauses.
     if (!(await isGuestUp(guest, context))) await startGuestOperation(guest, 'shutdown', guest.node, context);
     return formatGuestTitle(guest);
   }

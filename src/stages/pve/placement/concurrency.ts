@@ -9,7 +9,7 @@ export interface MigrationConcurrencyLimits {
   readonly moves_to_one: number;
 }
 
-/** `to` equals `from` if the guest is only being started or stopped. */
+/** A guest operation that is in progress. The nodes `from` and `to` are the same if the guest is only being started or stopped. */
 export interface InFlightMove {
   readonly from: string;
   readonly to: string;

@@ -18,7 +18,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 
 export interface HaDiskCopies {
   readonly disks: readonly GuestVolume[];
-  /** The HA manager may pick these nodes although they have no usable replica. */
+  /** The nodes that have no usable replica of the guest, but that the HA manager may still choose as the target. */
   readonly lacking: readonly { readonly target: string; readonly why: readonly string[] }[];
 }
 

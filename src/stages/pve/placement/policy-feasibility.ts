@@ -49,7 +49,10 @@ function hasMigrationTarget(
   return cluster.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, cluster, options).length === 0);
 }
 
-/** Returns the policies under which none of these guests blocks a run. A policy with the same effect as an earlier one is omitted. */
+/**
+ * Returns the guest policies that would let all of these guests be cleared from their node. If several policies have the same effect, only
+ * the first is returned.
+ */
 export function listFeasibleGuestPolicies<P extends GuestPolicy>(
   policies: readonly P[],
   guests: readonly GuestFacts[],

@@ -13,12 +13,14 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isLiveMigration, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
 export interface MigrationPreconditions {
-  /** The guest may migrate to these nodes. Some releases do not report this. */
+  /** The nodes to which the guest may migrate. Some Proxmox VE releases do not report this list. */
   readonly allowed?: readonly string[];
   /** For each node, the reasons why the guest cannot migrate there. A node without any may be absent or have an empty list. */
   readonly against: Readonly<Record<string, readonly string[]>>;
   readonly localDisks: readonly LocalDisk[];
-  /** The config keys that tie the guest to its node, such as passed-through devices. They include the keys in `mapped`. */
+  /**
+   * The keys in the guest's configuration that tie it to its node, such as passed-through devices. The list includes the keys in `mapped`.
+   */
   readonly localResources: readonly string[];
   readonly mapped: readonly string[];
 }
@@ -26,7 +28,10 @@ export interface MigrationPreconditions {
 export interface LocalDisk {
   readonly volume: string;
   readonly bytes?: number;
-  /** `carried` volumes hold cloud-init data, TPM state or snapshot memory. Proxmox VE always copies them. */
+  /**
+   * What the volume is used for. `carried` stands for cloud-init data, TPM state or snapshot memory, which Proxmox VE always copies to the
+   * target.
+   */
   readonly use: 'disk' | 'image' | 'carried';
 }
 
@@ -58,7 +63,10 @@ export function listMigrationObjections(
   };
 }
 
-/** An offline migration allows mapped devices and a few other local resources. */
+/**
+ * Describes the local resources, such as passed-through devices, that prevent the migration. Mapped devices and a few other resources only
+ * prevent a live migration.
+ */
 function listDeviceObjections(
   guest: GuestFacts,
   method: EvacuationMethod,

@@ -33,7 +33,7 @@ export interface PlacementOptions extends MigrationCheckOptions {
   readonly reservedBytes?: Readonly<Record<string, number>>;
   /** These guests will be migrated soon, so a target that leaves capacity for them is preferred. */
   readonly alsoLeaving?: readonly GuestFacts[];
-  /** For each node, these are additional obstacles that the cluster state does not show. */
+  /** Additional reasons, by node, why the guest cannot migrate there. These are reasons that cannot be derived from the cluster state. */
   readonly against?: Readonly<Record<string, readonly string[]>>;
   /** The target that the plan chose. It is used if the guest can still migrate there. */
   readonly planned?: string;
@@ -46,7 +46,7 @@ export interface MigrationTarget {
   readonly capacityBytes: QueryResult<number>;
 }
 
-/** Derives the migration options from the guest's policy. Without a policy configuration, the guest is treated like an HA guest. */
+/** Derives the migration options from the guest's policy. If no guest policies are passed in, the options for an HA guest are used. */
 export function getMigrationOptions(
   guest: GuestFacts,
   cluster: ClusterState,
@@ -115,7 +115,7 @@ export function chooseMigrationTarget(
 export interface UnplaceableGuest {
   readonly guest: GuestFacts;
   readonly refused: readonly string[];
-  /** A target storage has too little space for the guest's disks. */
+  /** Set if a storage on a target node has too little space for the guest's disks. */
   readonly lacksDiskSpace?: true;
 }
 
@@ -123,18 +123,18 @@ export interface GuestPlacementResult {
   readonly placed: readonly { readonly vmid: number; readonly node: string }[];
   /** No node can accept these guests, for reasons other than memory. */
   readonly unplaceable: readonly UnplaceableGuest[];
-  /** These guests do not fit into memory. `missing` gives the shortage on each node. */
+  /** The guests for which no node has enough free memory. `missing` gives the shortage on each node. */
   readonly lackingMemory: readonly {
     readonly guest: GuestFacts;
     readonly bytes: number;
     readonly missing: readonly { readonly node: string; readonly bytes: number }[];
   }[];
-  /** This is the total memory that the guests need, as far as it is known. */
+  /** The total memory that the guests need. Guests whose memory size is unknown are not counted. */
   readonly requiredBytes: number;
   readonly capacities: readonly { readonly node: string; readonly capacityBytes: QueryResult<number> }[];
 }
 
-/** Places all the given guests together, largest first. */
+/** Assigns a target node to each of the given guests, starting with the largest, so that all of them fit at the same time. */
 export function placeGuests(
   guests: readonly GuestFacts[],
   cluster: ClusterState,
@@ -208,8 +208,9 @@ export function placeGuests(
 }
 
 /**
- * Returns how many bytes of memory a node can still give to guests, minus the reserve. This is the smaller of the memory available now and
- * the memory left if every guest uses all it needs. The result is negative if the node is overcommitted.
+ * Returns how many bytes of memory a node can still give to guests, after subtracting the configured reserve. The value is based on the
+ * memory that is available now, or on the memory that would be left if every guest used its full allocation, whichever is less. The result
+ * is negative if the node is overcommitted.
  */
 export function getMemoryCapacity(name: string, cluster: ClusterState, config: PlacementConfig): QueryResult<number> {
   const host = cluster.nodes.find((node) => node.name === name)?.host;
@@ -224,7 +225,7 @@ export function getMemoryCapacity(name: string, cluster: ClusterState, config: P
   return knownValue(Math.min(availableBytes, totalBytes - committed.value) - reserve);
 }
 
-// The memory totals per node are needed very often, so they are computed once for each guest list. The cache never changes a result.
+// Caches the total guest memory per node for each guest list, because the totals are needed very often. The cache only affects speed.
 const committedMemoryCache = new WeakMap<readonly GuestFacts[], ReadonlyMap<string, QueryResult<number>>>();
 
 function sumCommittedMemory(guests: readonly GuestFacts[]): ReadonlyMap<string, QueryResult<number>> {

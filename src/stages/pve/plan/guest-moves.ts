@@ -34,7 +34,8 @@ export interface GuestMoveSearchResult {
   readonly solution: PlacementSolution;
 }
 
-// The checks and the planner need the same search, which is the most expensive part of both. The cache never changes a result.
+// Caches the placement search, because the preflight checks and the planner both need it and it is their slowest part. The cache only
+// affects speed.
 const searchCache = new WeakMap<ClusterState, Map<string, GuestMoveSearchResult>>();
 
 /**
@@ -113,7 +114,7 @@ function buildPlacementProblem(
         (target, index) =>
           target.name === name || (unfit[index] !== true && findCompatibilityObstacles(guest, target, cluster, options).length === 0),
       );
-      // A check reports guests that have no possible target. The other guests are still planned.
+      // A guest with no possible target is left out, because a preflight check reports it. The moves of the other guests are still planned.
       if (allowed.filter(Boolean).length < 2) continue;
       // Most guests have the same allowed targets, so thousands of them can share one array.
       const mask = allowed.map(Number).join('');
@@ -191,7 +192,11 @@ function getAffinityRules(guests: readonly GuestFacts[], { ha }: ClusterState): 
   return rules.length === 0 ? {} : { rules };
 }
 
-/** @returns `undefined` if no node will be drained or the node is standalone. */
+/**
+ * Searches for the guest migrations that drain all planned nodes.
+ *
+ * @returns `undefined` if no node will be drained or the node is not part of a cluster.
+ */
 export function searchMovesForNodePlans(
   tracks: readonly NodePlan[],
   cluster: ClusterState,
@@ -203,7 +208,9 @@ export function searchMovesForNodePlans(
   return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config);
 }
 
-/** This package contains QEMU. A VM that migrates to a node where it was upgraded runs on the newer QEMU from then on. */
+/**
+ * The Debian package that contains QEMU. Once a VM has migrated to a node where this package was upgraded, the VM runs on the newer QEMU.
+ */
 const qemuPackage = 'pve-qemu-kvm';
 
 /**

@@ -29,7 +29,7 @@ export function findEarlyShutdownReason({ changes }: PackageSet): string | undef
  */
 export function listGuestsToShutDown(node: string, cluster: ClusterState, config: Config): readonly GuestFacts[] {
   const { uptimeS, services } = getHostFacts(cluster, node);
-  // The HA manager also takes a while to start guests after a boot.
+  // Guests may start at any time shortly after a boot, even once pve-guests has finished, because the HA manager starts its guests later.
   const mayAutostart =
     uptimeS.known && services.known && (uptimeS.value < guestAutostartTimeoutS || isAutostartingGuests(uptimeS.value, services.value));
   const guests = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node && !guest.template) : [];
@@ -59,7 +59,8 @@ export function deferGuestShutdown(steps: readonly Step[], node: string): readon
 }
 
 /**
- * Adds the guest shutdown step to the steps that a resumed run repeats, if they include a drain, because guests may have started again.
+ * Adds the step that shuts guests down to the steps that a resumed run repeats. This is only done if the drain is repeated too, because
+ * guests may then have started again.
  *
  * @param stop The original shutdown step.
  */
@@ -75,9 +76,9 @@ export function skipShutdownInDrains(steps: readonly Step[]): readonly Step[] {
 }
 
 /**
- * Decides at which step guests are shut down.
+ * Decides whether guests with a shutdown policy stop during the drain or just before the reboot, and adjusts the steps accordingly.
  *
- * @param steps The steps through the upgrade, or all predicted steps of the turn.
+ * @param steps The node's steps up to and including the upgrade, or all of its predicted steps.
  */
 export function scheduleGuestShutdown(
   steps: readonly Step[],

@@ -5,11 +5,16 @@ import { findNewKernel } from './reboot-reasons.ts';
 
 export type KernelTrialForecast =
   | { readonly kind: 'trial'; readonly trial: KernelTrial }
-  /** `pinned` means that the administrator has pinned a kernel. `lacks` names the missing package that would make a trial possible. */
+  /**
+   * A new kernel will boot, but without a one-time trial boot. `pinned` is true if the administrator has pinned a kernel. `lacks` names the
+   * missing package that would make a trial boot possible.
+   */
   | { readonly kind: 'no-trial'; readonly kernel: string; readonly why: string; readonly pinned: boolean; readonly lacks?: string };
 
 /**
- * @param set The packages that will be installed before the reboot. It is empty after the upgrade.
+ * Predicts whether the node's new kernel can be tried for a single boot before it becomes the default.
+ *
+ * @param set The packages that will be installed before the reboot. The set is empty after the upgrade.
  * @returns `undefined` if no new kernel will boot or the boot loader was not queried.
  */
 export function forecastKernelTrial(facts: HostFacts, set: PackageSet): KernelTrialForecast | undefined {

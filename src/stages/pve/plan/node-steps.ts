@@ -1,4 +1,4 @@
-/** Plans the steps of one node's turn, before and after its upgrade, and the steps to repeat when a paused run resumes. */
+/** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
 import type { Config } from '../../../config/schema.ts';
 import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
@@ -20,7 +20,11 @@ import {
   isAutostartingGuests,
 } from '../discovery/node-selectors.ts';
 
-/** @param rebootReasons The predicted reboot reasons. The first one is given as the reason for the drain. */
+/**
+ * Plans a node's steps up to and including its package upgrade.
+ *
+ * @param rebootReasons Why the node is expected to need a reboot. The first reason is shown as the reason for the drain.
+ */
 export function planStepsThroughUpgrade(
   name: string,
   cluster: ClusterState,
@@ -130,7 +134,10 @@ function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_ke
   return forecast?.kind === 'trial' ? forecast.trial : undefined;
 }
 
-/** Clean-up comes last, so that no temporary change is still in place if it fails. A reboot-only run never removes packages. */
+/**
+ * Plans the removal of old kernels and unused packages. These steps come last, so that a failure cannot leave any of the run's temporary
+ * changes in place. A reboot-only run never removes packages.
+ */
 function planCleanUp(
   name: string,
   { kernel: before }: NodeHealthBaseline,
@@ -146,15 +153,17 @@ function planCleanUp(
   return [{ id: buildNodeStepId(name, 'clean-up'), kind: 'clean-up', node: name, why, what, ...kernelBefore }];
 }
 
-/** Two kernels are kept: the running one and the previous one. */
+/** Returns whether more than two kernels are installed. The clean-up always keeps two: the running kernel and the previous one. */
 function hasOldKernels({ kernel }: HostFacts): boolean {
   return kernel.known && kernel.value.installed.length > 2;
 }
 
 /**
- * Plans the steps to repeat when a run resumes before this node's reboot. The node is drained again if guests are running or about to start
- * there, or if someone ended its HA maintenance. Ceph's noout flag is read from the cluster and not from the journal, because the reboot
- * guard (a timer on a peer node) removes the flag if it fires in the meantime.
+ * Plans the steps to repeat when a paused run resumes before this node's reboot. The node is drained again if guests are running or about
+ * to start there, or if someone has ended its HA maintenance.
+ *
+ * Whether Ceph's noout flag is still set is read from the cluster instead of the journal, because the alert timer on a peer node removes
+ * the flag when it fires.
  *
  * @param isShutdownPending Whether guests that will be shut down for the reboot may still be running.
  */
@@ -181,7 +190,7 @@ export function planStepsToRepeatOnResume(
   ];
 }
 
-/** @returns `undefined` if the node is empty and will stay empty. */
+/** Returns why an already drained node must be drained again, or `undefined` if it has no running guests and will not start any. */
 function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Config, isShutdownPending: boolean): string | undefined {
   const remaining = listGuestsToEvacuate(cluster, name, config).filter(
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
@@ -208,7 +217,7 @@ function planDrainSteps(name: string, cluster: ClusterState, why: string): reado
   ];
 }
 
-/** Picks the nodes that raise an alert if this node does not come back from its reboot. With two of them, one may fail. */
+/** Picks the nodes that raise an alert if this node does not come back from its reboot. Two are picked, in case one of them fails too. */
 function chooseGuardPeers(name: string, cluster: ClusterState): readonly string[] {
   return cluster.nodes
     .filter((node) => node.name !== name && node.online && node.host.answered)

@@ -30,7 +30,11 @@ import { planStepsAfterUpgrade, planStepsThroughUpgrade } from './node-steps.ts'
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
 
-/** @param only The requested nodes. An empty list means all nodes. */
+/**
+ * Plans which nodes are patched, in which order and with which steps.
+ *
+ * @param only The nodes that the user selected. An empty list means all nodes.
+ */
 export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
   const tracks: NodePlan[] = [];
   const skipped: SkippedMachine[] = [];
@@ -46,7 +50,7 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
   return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(sortNodePlans(tracks, cluster.ownNode), cluster, config), left: skipped };
 }
 
-/** Returns why a node is excluded from the run. Such a node is neither refreshed nor patched. */
+/** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
   if (config.excluded_nodes.includes(node.name))
     return { why: 'excluded by excluded_nodes', lift: `remove ${node.name} from excluded_nodes` };

@@ -9,9 +9,9 @@ import { listCurrentRebootReasons, predictRebootReasons, listRebootReasonsAfterU
 import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 
 /**
- * Finds a fact that could not be read but is needed to decide whether a patched node reboots and which guests must leave or return.
+ * Checks that all facts are known that are needed to decide whether a patched node reboots and which guests must leave or return.
  *
- * @returns Why the first unknown fact could not be read, or `undefined` if all are known.
+ * @returns The reason why the first unknown fact could not be read, or `undefined` if all facts are known.
  */
 export function findUnreadableRebootFact(name: string, cluster: ClusterState): string | undefined {
   const { membership } = cluster;

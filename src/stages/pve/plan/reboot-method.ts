@@ -14,7 +14,11 @@ import { predictRebootReasons, findNewKernel } from './reboot-reasons.ts';
 
 export type RebootMethodChoice = Pick<RebootStep, 'by' | 'insteadOf'>;
 
-/** @param pendingPackages The packages that will be installed before the reboot. It is empty after the upgrade. */
+/**
+ * Chooses between a soft reboot, a quick boot (kexec) and a normal reboot for the node.
+ *
+ * @param pendingPackages The packages that will be installed before the reboot. The set is empty after the upgrade.
+ */
 export function chooseRebootMethod(name: string, cluster: ClusterState, config: Config, pendingPackages: PackageSet): RebootMethodChoice {
   const configured = getConfiguredRebootMethod(name, config);
   if (configured === 'normal') return {};
@@ -25,13 +29,14 @@ export function chooseRebootMethod(name: string, cluster: ClusterState, config: 
   if (configured === 'soft') return { insteadOf: soft };
   const kexecBlocker = findKexecBlocker(name, cluster, pendingPackages);
   if (kexecBlocker === undefined) return { by: 'quick' };
-  // A soft reboot obviously cannot load a new kernel, so that reason is omitted.
+  // If there is a new kernel, the user is not told why a soft reboot was ruled out, because a soft reboot can never load a new kernel.
   return { insteadOf: [...(findNewKernel(facts, pendingPackages) === undefined ? soft : []), { by: 'quick', why: kexecBlocker }] };
 }
 
 /**
- * @param pendingPackages The packages that will be installed before the reboot. It is empty after the upgrade.
- * @returns Why the node needs a full reboot, or `undefined` if a soft reboot is enough.
+ * Returns why the node needs a full reboot, or `undefined` if a soft reboot is enough.
+ *
+ * @param pendingPackages The packages that will be installed before the reboot. The set is empty after the upgrade.
  */
 export function findSoftRebootBlocker(name: string, cluster: ClusterState, pendingPackages: PackageSet): string | undefined {
   const facts = getHostFacts(cluster, name);
@@ -51,7 +56,7 @@ export function findSoftRebootBlocker(name: string, cluster: ClusterState, pendi
 /** These packages need a normal boot: devices load their firmware when they are reset, and CPUs load microcode early in the boot. */
 const firmwarePackagePattern = /^(?:.+-microcode|pve-firmware|firmware-.+)$/;
 
-/** @returns Why the node must boot through its firmware, or `undefined` if kexec is safe. */
+/** Returns why the node must boot through its firmware, or `undefined` if kexec is safe. */
 export function findKexecBlocker(name: string, cluster: ClusterState, pendingPackages: PackageSet): string | undefined {
   const facts = getHostFacts(cluster, name);
   const { kernel, fastRestarts, changedSinceBoot } = facts;
@@ -85,7 +90,9 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   return findPassthroughBlocker(name, cluster);
 }
 
-/** A device that was passed through to a guest is left in a state that the next kernel does not expect. */
+/**
+ * Rules out kexec if a guest on the node uses device passthrough, which leaves the device in a state that the next kernel does not expect.
+ */
 function findPassthroughBlocker(name: string, { guests }: ClusterState): string | undefined {
   if (!guests.known) return guests.why;
   for (const guest of guests.value.filter(({ node }) => node === name)) {

@@ -52,12 +52,16 @@ function listKernelRebootReasons({ kernel }: HostFacts): readonly string[] {
   return [`kernel ${expected} ${pinned ? 'is pinned' : 'is installed'}, ${running} is running`];
 }
 
-/** If /run/reboot-required exists but no package is named as the cause, `packages` contains only `(unnamed)`. */
+/** Describes why /run/reboot-required exists. If no package is recorded as the cause, `packages` holds only the placeholder `(unnamed)`. */
 function describeRebootFlag(packages: readonly string[]): string {
   return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
 }
 
-/** @param omitted The names of packages that the caller reports itself. */
+/**
+ * Lists the reasons for a reboot other than a new kernel.
+ *
+ * @param omitted The names of packages to leave out, because the caller reports them itself.
+ */
 function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[] = []): readonly string[] {
   const { rebootRequired, changedSinceBoot } = facts;
   const changed = changedSinceBoot?.known === true ? changedSinceBoot.value : [];
@@ -71,10 +75,10 @@ function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[]
 }
 
 /**
- * Returns why the node needs a reboot after its upgrade. If the node lost power in the meantime, it has already booted with the packages
- * installed until then, so those packages do not cause a second reboot.
+ * Returns why the node needs a reboot after its upgrade. Packages that were installed before an unplanned boot, for example after a power
+ * failure, are already in effect and do not cause another reboot.
  *
- * @param facts The node's facts, read after `installed` was installed.
+ * @param facts The node's facts, read after the packages in `installed` were installed.
  */
 export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: PackageSet): readonly string[] {
   const names = installed.changes.map(({ name }) => stripArchitecture(name));
@@ -83,7 +87,8 @@ export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: Packa
   const changes = installed.changes.filter(
     ({ name }) => (changedNames?.has(stripArchitecture(name)) ?? true) && !isUpdateActiveWithoutReboot(stripArchitecture(name), facts),
   );
-  // `names` is omitted from the second list, because the third one reports those packages with their versions.
+  // The packages that were just installed (`names`) are left out of the non-kernel reasons, because they are reported separately below,
+  // with their versions.
   return [
     ...listKernelRebootReasons(facts),
     ...listNonKernelRebootReasons(facts, names),

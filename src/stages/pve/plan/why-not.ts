@@ -27,7 +27,9 @@ export interface PlanWithFindings {
 }
 
 /**
- * @param target A node name, VMID or guest name, or `undefined` for everything.
+ * Explains why a node would not be patched or a guest would not be migrated.
+ *
+ * @param target A node name, VMID or guest name, or `undefined` for all of them.
  * @returns `undefined` if there is no such node or guest.
  */
 export function explainWhyNotPatchedOrMoved(
@@ -109,9 +111,9 @@ function explainSkippedNodes({ left }: Plan): readonly NotPatchedOrMovedReason[]
   return left.map(({ subject, why, lift = '' }) => ({ subject, why, lift }));
 }
 
-/** At most this many guests are tried as candidates for shutdown, smallest first. */
+/** The maximum number of guests, smallest first, for which we test whether shutting the guest down would resolve a memory shortage. */
 const maxGuestsTried = 40;
-/** The amount of memory to free is searched in steps of this size. */
+/** The step size used when searching for the smallest amount of memory that the administrator would have to free. */
 const stepBytes = gib;
 const maxStepsTried = 256;
 
@@ -147,7 +149,10 @@ function isSolvable(problem: PlacementProblem): boolean {
   return solvePlacement(problem).kind === 'planned';
 }
 
-/** Returns the problem with one guest shut down instead of migrated. The guest stays on its node, and its memory remains reserved there. */
+/**
+ * Returns a copy of the placement problem in which one guest is shut down instead of migrated. The guest's memory stays reserved on its
+ * node.
+ */
 function withoutGuest(index: number, problem: PlacementProblem): PlacementProblem {
   const node = problem.guests[index]?.node;
   const bytes = problem.guests[index]?.bytes ?? 0;

@@ -48,7 +48,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   const { config } = context.runtime;
   const nodePlans = context.state().plan?.tracks ?? [];
   if (nodePlans.length === 0) return;
-  // A pause restarts the balancers, so they are stopped again after a resume.
+  // Load balancers are started again whenever the run pauses, so a resumed run has to stop them again.
   await runParallelStepWave('balancer-off', () => planBalancerOffSteps(context.getClusterState(), config), context, wasPaused);
   const [first] = nodePlans;
   const isNew = !context.state().waves.some(({ wave }) => wave === 'fetch');
@@ -69,7 +69,8 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await waitForNodesOnline(context);
   const balancersOn = () => planBalancerOnSteps(context.state().loans);
   await runParallelStepWave('balancer-on', balancersOn, context);
-  // If the run paused while restarting the balancers, they were stopped again on resume (see above), so new steps are needed to start them.
+  // The steps that start the load balancers are always planned again. If the run paused during those steps, resuming has stopped the
+  // balancers once more, and the completed steps would not start them.
   if (balancersOn().length > 0) await runParallelStepWave('balancer-on', balancersOn, context, true);
 }
 
@@ -83,7 +84,7 @@ function replanRemainingNodes(seen: ClusterState, context: RunContext): readonly
   return buildClusterPlan(seen, context.runtime.config, context.state().only).tracks.filter(({ node }) => left.has(node));
 }
 
-/** Tries once more to revert the temporary changes that could not be reverted during their node's turn. */
+/** Makes a last attempt to revert the temporary changes that could not be reverted while their node was being patched. */
 async function revertRemainingChanges(context: RunContext): Promise<void> {
   const steps = planRemainingRevertSteps(context.state());
   if (steps.length === 0) return;
@@ -99,7 +100,7 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
  * @returns `false` if the caller must rethrow the error.
  */
 async function tryAbandonNode(error: unknown, node: string, context: RunContext): Promise<boolean> {
-  // Any other error may affect the next node too.
+  // Only an error that means the node cannot be drained lets the run continue without it. Any other error may affect the next node too.
   if (!(error instanceof PauseError) || getPauseTraits(error.code).stuck !== true) return false;
   const { nodesDone, steps } = context.state();
   const before = nodesDone.filter((done) => done.givenUp).length;

@@ -62,8 +62,8 @@ function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedSte
 }
 
 /**
- * Returns whether guests that would have to be shut down may keep running during the upgrade. This concerns guests that were started after
- * the first drain, which found no such guests.
+ * Returns whether the repeated drain may leave guests with a shutdown policy running during the upgrade. This matters if the first drain
+ * found no such guests, and some have been started since.
  */
 function sparesNewlyStartedGuests(upgrade: Step | undefined, { runtime: observed }: RunContext): boolean {
   return upgrade?.kind === 'upgrade' && observed.config.drain !== 'always' && findEarlyShutdownReason(upgrade.set) === undefined;

@@ -16,12 +16,12 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 
 const pollIntervalMs = 5000;
 const readRetryTimeoutMs = 15_000;
-/** The nodes are queried again if their answers are older than this when the check ends. */
+/** The maximum age of the nodes' responses at the end of the final guest check. If the responses are older, the nodes are queried again. */
 const maxAgeMs = 15_000;
 
 /**
- * Checks where the guests are and whether they run. Failed queries are retried briefly and then reported, without failing the run. If a
- * node is still starting guests of this run, the check waits for it.
+ * Checks at the end of a run which node each guest is on and whether it is running. Failed queries are retried briefly and then reported,
+ * without failing the run. If a node is still starting guests that the run affected, the check waits for it to finish.
  *
  * @returns `undefined` if the run has neither patched a node nor moved or started a guest.
  */
@@ -44,7 +44,7 @@ export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRun
 
 async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & { readonly starting: boolean }> {
   const { plan } = context.state();
-  // Nodes of the plan are queried even if they were unreachable at the last observation.
+  // Every node in the plan is queried, even if it was unreachable when the cluster state was last read.
   const nodes = context
     .getClusterState()
     .nodes.filter(({ name, host }) => host.answered || plan?.tracks.some(({ node }) => node === name) === true);
@@ -71,7 +71,7 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     };
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    // The unreachable nodes can still be reported.
+    // The guests could not be checked, but the result still lists the nodes that are unreachable.
     return { elsewhere: [], oldQemu: [], ...(await findSilent()), unseen: error.message, starting: false };
   }
 }
@@ -188,8 +188,9 @@ export function listGuestsNotAsPlanned(
 }
 
 /**
- * Returns each guest's expected node: its home if guests return, and otherwise the target of its last planned move. `planned` is missing if
- * any node is acceptable, for example for a guest that was started after planning and then had to leave.
+ * Returns the node on which each guest should be at the end of the run. That is its original node if guests move back, and otherwise the
+ * target of its last planned migration. `planned` is missing if any node is acceptable, for example for a guest that was started after the
+ * plan was made and then had to be migrated.
  */
 function getPlannedLocations(
   { plan, guests: moves }: Pick<GuestHistory, 'plan' | 'guests'>,
@@ -198,7 +199,8 @@ function getPlannedLocations(
   const places = new Map<number, { readonly title: string; readonly planned?: string }>();
   const nodePlans = plan?.tracks ?? [];
   const homes = nodePlans.flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, planned: node })));
-  // If the plan has no moves, each target was only chosen when the guest left.
+  // A guest has an expected node only if guests move back or the plan contains migration targets. Otherwise each target was chosen on the
+  // fly.
   const isPlanned = returnGuests || plan?.moves?.kind === 'planned';
   for (const { vmid, title, from } of moves) if (!places.has(vmid)) places.set(vmid, returnGuests ? { title, planned: from } : { title });
   for (const { vmid, ...place } of homes) places.set(vmid, isPlanned ? place : { title: place.title });

@@ -1,4 +1,4 @@
-/** Runs one node's turn: observe it again, drain it, upgrade it, and reboot it if the state after the upgrade requires that. */
+/** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
 import { isUpToDate } from '../../../model/plan/plan.ts';
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
@@ -37,8 +37,10 @@ import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
 /**
- * @param afterPause Whether the run was paused. A pause reverts temporary changes, so a node whose upgrade has not started is planned
- * again.
+ * Drains, upgrades and, if necessary, reboots one node.
+ *
+ * @param afterPause Whether the run is resuming after a pause. A pause reverts temporary changes, so the node's steps are planned again
+ * unless its upgrade has already started.
  * @throws PauseError
  */
 export async function runNodeTurn(node: string, context: RunContext, afterPause: boolean): Promise<void> {
@@ -52,7 +54,8 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   const wave = before;
   const drainAgain = () => drainAgainBeforeUpgrade(node, wave, context, afterPause);
   const ensureStillDrained = async () => {
-    // If the node has rebooted in the meantime, the upgrade step reports that itself.
+    // The node is only drained again if it has not rebooted in the meantime. The upgrade step detects and reports an unexpected reboot
+    // itself.
     if ((await runQuery(getHostShell(context, node), bootIdQuery)) === getNodeBootId(context.getClusterState(), node)) await drainAgain();
   };
   for (const step of wave.steps) {
@@ -65,7 +68,8 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   const after = earlier ?? (await planRebootWave(node, before, context));
   if (earlier !== undefined) await drainAgainBeforeReboot(node, after, context);
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
-  // Some blockers, such as a running backup, must clear before the reboot is prepared. All others are checked by the reboot step.
+  // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
+  // problems.
   if (goesDown && mustCheckBeforePreparingReboot(node, context))
     await waitForNodeChecksToPass(
       node,
@@ -112,7 +116,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const { config } = context.runtime;
   await assertTimeForNodeTurn(node, context);
   const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
-  // Waiting for a backup may have used up the remaining time.
+  // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertTimeForNodeTurn(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
   const planned = skipReason === undefined ? buildNodePlan(node, cluster, config) : { kind: 'left' as const, reason: skipReason };
@@ -162,8 +166,8 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
     config,
     before.before && addRecentKernelErrors(cluster, node, before.before),
   );
-  // If the drain left guests running until the reboot, their shutdown step is kept even if they are briefly down because the node has just
-  // booted.
+  // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
+  // just booted and be about to start them.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
   await probeBeforeDrain(node, steps, cluster, context);
   return recordWave({ wave: `after:${node}`, steps, ...(left === undefined ? {} : { left }) }, context);
@@ -201,7 +205,7 @@ async function assertPackagesAsPlanned(node: string, set: PackageSet, context: R
   });
 }
 
-/** Returns whether someone else has applied every planned change that is no longer pending. */
+/** Returns whether all planned package updates that are no longer pending have already been installed by someone else. */
 function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {
   const rest = new Set(set.changes.map(({ name }) => name));
   return (
@@ -215,7 +219,7 @@ function getUpgradePackages(before: PlannedStepGroup): PackageSet {
   return upgrade?.kind === 'upgrade' ? upgrade.set : { changes: [], removals: [], keptBack: [] };
 }
 
-/** Once its upgrade has started, a node's turn is continued to the end and never planned again. */
+/** Returns whether the node's upgrade has started. From then on, the node's steps are completed and never planned again. */
 function hasUpgradeStarted(before: PlannedStepGroup, context: RunContext): boolean {
   const { steps, waves } = context.state();
   const started = before.steps.some((step) => step.kind === 'upgrade' && steps.get(step.id)?.status !== 'waiting');

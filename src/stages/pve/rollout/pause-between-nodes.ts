@@ -1,4 +1,7 @@
-/** Pauses the run between two nodes, when no guest is away from its home and no node is in maintenance. */
+/**
+ * Pauses the run after one node is finished and before the next begins, when no guest is waiting to move back and no node is in
+ * maintenance.
+ */
 import type { Config } from '../../../config/schema.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -8,8 +11,10 @@ import { pauseBetweenTurnsIfRequested } from '../../../engine/lifecycle/control-
 import type { FinishedMachineTurn, RunState } from '../../../engine/journal/run-state.ts';
 
 /**
+ * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.
+ *
  * @param node The node that would be patched next.
- * @throws PauseError if the administrator asked for a pause, or `after_first_node` requires one.
+ * @throws PauseError
  */
 export async function pauseBeforeNodeIfRequested(node: string, context: RunContext): Promise<void> {
   const state = context.state();
@@ -29,7 +34,10 @@ function hasTurnStarted(node: string, { waves }: RunState): boolean {
   return waves.some(({ wave }) => wave === `before:${node}`);
 }
 
-/** Returns the first patched node if `after_first_node` requires a review of it. Any pause since that node's turn counts as the review. */
+/**
+ * Returns the first patched node if the `after_first_node` setting requires the administrator to review it before the run continues. The
+ * review counts as done if the run has paused for any reason since that node was patched.
+ */
 export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedMachineTurn | undefined {
   if (wanted === 'go-on') return undefined;
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
@@ -44,7 +52,7 @@ function hasNewKernel(node: string, state: RunState): boolean {
   return kernel !== undefined && kernel !== state.waves.find(({ wave }) => wave === `before:${node}`)?.before?.kernel;
 }
 
-/** Returns `undefined` if the node did not reboot. */
+/** Returns the kernel that the node booted in this run, or `undefined` if it did not reboot. */
 function getKernelAfterReboot(node: string, { steps }: RunState): string | undefined {
   const reboot = steps.get(buildNodeStepId(node, 'reboot'));
   return reboot?.status === 'done' ? reboot.kernel : undefined;

@@ -10,8 +10,8 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
 /**
- * Also lists guests on other nodes that are restarted because they move to make room for this node's guests, or because this node serves
- * their disks.
+ * Lists the guests that are restarted when this node is patched. This includes guests on other nodes that are moved to make room for this
+ * node's guests, or whose disks this node serves.
  */
 export function listRestartedGuests(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
   const moved = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));

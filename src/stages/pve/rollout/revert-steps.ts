@@ -1,4 +1,4 @@
-/** Plans the steps that revert temporary changes outside a node's normal turn, for example when a run pauses or is cancelled. */
+/** Plans the steps that revert the run's temporary changes when the normal steps do not, for example when a run pauses or is cancelled. */
 import { isChangeForNonNodeMachine, type TemporaryGuestChange, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { getPauseTraits, type PauseCode } from '../../../model/run/pause.ts';
 import { isMachineStep, getShortStepKind, type Step, type StepKind } from '../../../model/plan/step.ts';
@@ -85,7 +85,8 @@ function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[]
   );
   for (const { node } of nodesDone) changing.delete(node);
   const stableNodes = listStableNodes(state);
-  // Maintenance has to end too, because the HA manager does not start services on a node that is in maintenance.
+  // If an HA guest must be started again, its node's HA maintenance is ended too, because the HA manager starts no services on a node in
+  // maintenance.
   const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' && stableNodes.has(change.home) ? [change.home] : [])));
   return loans.filter(
     (change) =>
@@ -98,7 +99,9 @@ function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[]
   );
 }
 
-/** Returns the nodes that are neither upgrading nor rebooting, so that the guests that were stopped for them can run there. */
+/**
+ * Returns the nodes that are neither upgrading nor rebooting. Guests that the run has stopped can safely be started again on these nodes.
+ */
 function listStableNodes(state: RunState): ReadonlySet<string> {
   const steps = [...state.steps.values()].filter(({ step }) => !isMachineStep(step));
   const busy = steps.filter(
@@ -119,8 +122,8 @@ function getAwaitedMachine(change: TemporaryGuestChange): string {
 }
 
 /**
- * Returns whether this run has stopped the guest or is about to, so that nobody else will start it. A guest that ignored its shutdown
- * request does not count. Its record is kept, because it may still stop.
+ * Returns whether this run has stopped the guest or is about to, in which case the run must also start it again. The result is `false` for
+ * a guest that ignored its shutdown request, although that guest stays in the journal because it may still stop.
  */
 function isStoppedByRun({ kind, vmid }: TemporaryGuestChange, { guests }: RunState): boolean {
   if (kind === 'ha-stopped') return true;
@@ -131,8 +134,8 @@ function isStoppedByRun({ kind, vmid }: TemporaryGuestChange, { guests }: RunSta
 }
 
 /**
- * Load balancers are stopped before the first node is patched and started after the last, so they are not reverted together with any single
- * node.
+ * Returns whether the temporary change suspended a load balancer. Such a change lasts for the whole run, so it is not reverted together
+ * with the changes for any single node.
  */
 function isBalancer({ kind }: TemporaryChange): boolean {
   return kind === 'proxlb' || kind === 'rebalance';
@@ -160,7 +163,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
     ...new Set(loans.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
-  // A node that serves storage to stopped guests comes first.
+  // Nodes that serve storage to stopped guests are handled first, because those guests cannot start without the storage.
   const servesStorage = (node: string) => Number(loans.some((change) => isStoppedFor(change, node)));
   const homes = [...new Set(guests.flatMap(nodes))].sort((one, other) => servesStorage(other) - servesStorage(one));
   const awaited = [...new Set(loans.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];

@@ -1,4 +1,4 @@
-/** Decides whether there is time for another node, based on how long its turn usually takes. */
+/** Decides whether there is enough time left to patch another node, based on how long that usually takes. */
 import { formatBytes } from '../../../model/text/format.ts';
 import {
   getEvacuatedMemoryBytes,
@@ -15,7 +15,11 @@ import { assertEnoughTimeForTurn, getConfiguredWindowStatus, type TurnTimeEstima
 /** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
 
-/** @throws PauseError with the code `window.closed` or `run.deadline` if the turn would not finish in time. */
+/**
+ * Checks that there is enough time left to patch the node.
+ *
+ * @throws PauseError with the code `window.closed` or `run.deadline` if patching would not finish in time.
+ */
 export async function assertTimeForNodeTurn(node: string, context: RunContext): Promise<void> {
   assertEnoughTimeForTurn(
     node,
@@ -25,7 +29,8 @@ export async function assertTimeForNodeTurn(node: string, context: RunContext): 
 }
 
 /**
- * Returns how long a patched node may wait for other work before its reboot, so that a whole turn still fits into the maintenance window.
+ * Returns how long an upgraded node may wait for other work, such as a backup, before it reboots. The limit leaves enough of the
+ * maintenance window to patch a whole node.
  */
 export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext): Promise<number> {
   const { config, ports } = context.runtime;
@@ -42,8 +47,8 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
 }
 
 /**
- * Estimates the parts of a node's turn from its earlier turns. With fewer than three of those it uses the turns of all nodes, and with none
- * it assumes half an hour.
+ * Estimates how long each phase of patching a node takes, based on the earlier times that this node was patched. If there are fewer than
+ * three such measurements, those of all nodes are used. Without any measurements, half an hour is assumed.
  *
  * @param earlier The earlier runs, in any order.
  */
@@ -66,5 +71,7 @@ export function estimateNodeTurnDurations(state: RunState, node: string, earlier
 
 const itemisedStepKinds: readonly TimedStepKind[] = ['upgrade', 'drain', 'return', 'reboot', 'soft', 'quick', 'rejoin'];
 
-/** This rate assumes a gigabit link that is shared with other traffic. It is only used until a migration has been measured. */
+/**
+ * The migration speed that is assumed until a real migration has been measured. It corresponds to a gigabit link shared with other traffic.
+ */
 const slowBytesPerS = 50_000_000;

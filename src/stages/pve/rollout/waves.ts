@@ -1,4 +1,6 @@
-/** Plans and runs the waves of steps that run on several nodes in parallel, before the first node's turn and after the last. */
+/**
+ * Plans and runs the groups of steps ("waves") that run on several nodes in parallel, before the first node is patched and after the last.
+ */
 import type { Config } from '../../../config/schema.ts';
 import type { RunWideStepGroupId } from '../../../model/run/event.ts';
 import { isHaRebalanceEnabled } from '../clients/ha-scheduler.ts';
@@ -13,9 +15,9 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 
 /**
- * Plans the wave unless the journal already has it, and then executes all its steps in parallel.
+ * Executes a group of steps in parallel. The steps are planned first, unless the journal already contains the group.
  *
- * @param replan Whether to plan the wave again even if the journal has it.
+ * @param replan Whether to plan the steps again even if the journal contains them.
  */
 export async function runParallelStepWave(
   name: RunWideStepGroupId,
@@ -32,7 +34,7 @@ export async function runParallelStepWave(
   await executeStepsConcurrently(steps, context);
 }
 
-/** Waits for all steps to end before it throws the first error. */
+/** Executes the steps in parallel. If any step fails, the first error is thrown after all steps have ended. */
 export async function executeStepsConcurrently(steps: readonly Step[], context: RunContext): Promise<void> {
   const results = await Promise.allSettled(steps.map((step) => executeStep(step, context)));
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');

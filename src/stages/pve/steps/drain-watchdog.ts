@@ -17,10 +17,16 @@ import { assertNoHaGuestStuckOnLock, assertNoHaMoveKeepsFailing, describeFailedH
 const stallTimeoutMs = 5 * 60_000;
 
 export interface DrainStepState extends DrainState {
-  /** This tracks which guests are not moving, when they were last checked for permanent failures, and whether the user was warned. */
+  /**
+   * Tracks a stalled drain: which guests are not moving, when they were last checked for permanent failures, and whether the user was
+   * warned.
+   */
   stall: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean };
   hasWarnedOfPause: boolean;
-  /** The preconditions of these guests are prefetched, because they probably move next. This is `undefined` before the first round. */
+  /**
+   * The guests that will probably migrate next, whose migration preconditions are prefetched. The value is `undefined` before the first
+   * poll.
+   */
   next: readonly GuestFacts[] | undefined;
 }
 
@@ -40,7 +46,7 @@ export async function checkForStall(
   const { clock } = context.runtime.ports;
   const vmids = remaining.map((guest) => guest.vmid).join(',');
   const now = clock.elapsed();
-  // The user already knows about guests that were given extra time to shut down.
+  // Guests that were given extra time to shut down do not count as a stall, because the user has already been told about them.
   const areAllShuttingDown = remaining.every((guest) => isShuttingDown(guest, drain)) && remaining.length > 0;
   if (vmids !== drain.stall.vmids || activeMoves.length > 0 || areAllShuttingDown)
     drain.stall = { vmids, checkedAtMs: now, hasWarned: false };

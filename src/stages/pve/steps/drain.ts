@@ -1,4 +1,7 @@
-/** Drains a node. Each round checks again which guests are left. HA guests are only watched, because the HA manager moves them. */
+/**
+ * Drains a node, checking repeatedly which guests are still on it. proxroll moves non-HA guests itself, and only monitors the HA guests
+ * that the HA manager moves.
+ */
 import { countFreeMigrationSlots } from '../placement/concurrency.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -90,7 +93,8 @@ export const drainHandler: StepHandler<DrainStep> = {
     if (result.done) return;
     const seen = [result.seen, ...(await describeStuckHaGuests(step, context))].join('; ');
     drain.pause ??= new PauseError('drain.deadline', drainHandler.onTimeout(step, seen).reason);
-    // The drain has timed out, but active operations are still followed to their end. They have their own timeouts.
+    // If the drain has timed out, the run still waits for the migrations and shutdowns that are in progress. Each of them has its own
+    // timeout.
     await moveGuests(drain, strategy, Number.POSITIVE_INFINITY);
   },
   probe: async (step, _remembered, context) => {
@@ -184,11 +188,12 @@ async function dispatchDrainMoves(
   assertNoHaGuestInErrorState(haGuests, node);
   const nonHaGuests = remaining.filter((guest) => !haGuests.includes(guest));
   const busyVmids = new Set([...activeMoves, ...stopped.map(({ guest }) => guest)].map(({ vmid }) => vmid));
-  // A locked guest is in use by another task. It waits until the lock is released or the drain times out.
+  // Locked guests are skipped, because another task is using them. They are moved once the lock is released, unless the drain times out
+  // first.
   const waiting = nonHaGuests.filter(
     (guest) => canOperateOnGuest(guest, drain) && !isShuttingDown(guest, drain) && !busyVmids.has(guest.vmid),
   );
-  // Guests that are already down go first, regardless of the concurrency limit.
+  // Guests that are already stopped for an offline move are handled first and ignore the concurrency limit, to keep their downtime short.
   for (const { guest, phase } of stopped) await continueOfflineMove(guest, phase, cluster, drain);
   let freeSlots = countFreeMigrationSlots(node, activeMoves, cluster, context.runtime.config.limits) - stopped.length;
   // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
@@ -217,10 +222,10 @@ async function dispatchDrainMoves(
 }
 
 /**
- * Pauses or stops in the middle of a drain, whether the administrator or the run itself asked for it. Active operations are followed to
- * their end, and no further guest leaves.
+ * Winds down a drain because the run has to pause or stop. No new guest is moved, and operations that are in progress are allowed to
+ * finish.
  *
- * @throws PauseError, or the error for a stop request, once no operation is active.
+ * @throws PauseError, or the error for a stop request, once no operation is in progress.
  */
 async function finishMovesAndPause(
   request: ControlRequest,
@@ -251,9 +256,9 @@ async function finishMovesAndPause(
 }
 
 /**
- * Describes what the HA manager is still doing, because it may keep a container down while the run is paused.
+ * Describes the moves that the HA manager is still working on, because one of them may keep a container down while the run is paused.
  *
- * @returns `undefined` if it is idle or cannot be queried. A pause never waits for this answer.
+ * @returns `undefined` if the HA manager is idle or cannot be queried. A failed query is not retried, so that it does not delay the pause.
  */
 async function describeHaActivity(node: string, context: RunContext): Promise<string | undefined> {
   if (!isHaInUse(context.getClusterState())) return undefined;

@@ -1,5 +1,6 @@
 /**
- * Turns a node's HA maintenance mode on and off. A request is only queued, so the result is read from the HA manager and the node's LRM.
+ * Turns a node's HA maintenance mode on and off. `ha-manager` only queues the request, so the result has to be read from the status of the
+ * HA manager and of the node's local resource manager (LRM).
  */
 import { requestHaState, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
 import { formatGuestTitle, needsEvacuation, getHaServiceId } from '../../../model/guests/guest.ts';
@@ -22,12 +23,14 @@ interface BeforeMaintenance {
 }
 
 export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMaintenance> = {
-  // We journal the node's services, because the HA manager forgets a service's home after a failed start or when it is removed from HA.
+  // The node's HA services are saved in the journal, because the HA manager forgets a service's original node if the service fails to start
+  // or is removed from HA.
   remember: ({ node }, context) => {
     const { config } = context.runtime;
     const cluster = context.getClusterState();
     const leaving = listActiveGuests(cluster, node).filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'ha-manager');
-    // Maintenance is requested again after a pause, when the guests that left the first time are already on other nodes.
+    // Services that an earlier maintenance of this node has already moved away are included too, because a resumed run requests maintenance
+    // again.
     const away = listHaServices(cluster).filter(({ maintenanceNode }) => maintenanceNode === node);
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid)])] });
   },
@@ -61,9 +64,11 @@ export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMainte
 
 export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   run: ({ node }, _remembered, context) => sendMaintenanceRequest(node, 'disable', context),
-  // The node's services move back by themselves, and the return step waits for them.
+  // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for
+  // that.
   probe: async ({ node }, _remembered, context) => {
-    // The HA manager may not have read the enable request yet, so its state only counts after we have queued the disable request.
+    // The HA manager's status is only trusted once the request to end maintenance has been queued. Before that, the node may look normal
+    // merely because the request to begin maintenance has not been processed yet.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
       return { yes: false, seen: `the request to take ${node} out of HA maintenance has not been sent yet`, again: true };
     const status = (await readHaStatus(context)).nodes[node];
@@ -80,7 +85,10 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   ),
 };
 
-/** Holds this process's last request for each node, with its monotonic time. The HA manager processes requests in order from a queue. */
+/**
+ * Holds the last HA maintenance request that this process sent for each node, and its monotonic time. The last request determines the
+ * outcome, because the HA manager processes requests in order.
+ */
 const getLastMaintenanceRequests = createPerRunState(
   () => new Map<string, { readonly wanted: 'enable' | 'disable'; readonly atMs: number }>(),
 );
@@ -126,7 +134,7 @@ async function recordGuestsWithoutFailback(node: string, context: RunContext): P
   for (const guest of guests) {
     if (guest.node !== node || !needsEvacuation(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
     const { vmid, kind } = guest;
-    // A guest that is still away from an earlier node's turn keeps its original home node.
+    // A guest that an earlier drain moved to this node is skipped, because the journal already records its original node.
     if (hasHaFailback(guest, cluster) || findGuestTemporaryChange(vmid, context) !== undefined) continue;
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title: formatGuestTitle(guest), home: node } });
   }

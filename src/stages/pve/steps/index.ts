@@ -41,7 +41,10 @@ export const pveStepHandlers: NodeStepHandlers = {
   return: returnGuestsHandler,
 };
 
-/** Starts observing the cluster as soon as the last job of a wave is done, because the next step needs a fresh state. */
+/**
+ * Starts reading the cluster state in the background once all other steps of the same kind are done, because the next step needs a fresh
+ * state.
+ */
 function prefetchStateAfterLastJob({ id, kind }: Step, context: RunContext): void {
   if ([...context.state().steps.values()].every(({ step, status }) => step.kind !== kind || step.id === id || status === 'done'))
     context.prefetchClusterState();

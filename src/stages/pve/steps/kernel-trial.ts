@@ -67,7 +67,7 @@ export async function renewKernelTrial(node: string, trial: KernelTrial, bootId:
   if (isTrialEnabled(context) && !(await isTrialArmed(node, trial, context))) await beginTrial(node, trial, bootId, context);
 }
 
-/** Builds the pause for a node that should have tried a new kernel but booted the old one. */
+/** Builds the `PauseError` for a node that should have booted a new kernel on trial but came back on the old one. */
 export function buildOldKernelPause(node: string, running: string, { kernel }: KernelTrial): PauseError {
   return new PauseError('reboot.old-kernel', {
     what: `${node} came back on its old kernel`,

@@ -70,7 +70,7 @@ export async function unloadKexecKernel(node: string, context: RunContext): Prom
   if (await runQuery(shell, isKexecLoadedQuery)) await runKexec(shell, kexecUnloadCommand);
 }
 
-/** On the node that runs proxroll, the service's sandbox forbids the kexec system calls. */
+/** Runs a kexec command outside proxroll's systemd sandbox, which forbids the kexec system calls on the node that runs proxroll. */
 async function runKexec(shell: HostShell, command: ShellCommand): Promise<void> {
   await runCommandOrThrow(shell, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
 }

@@ -1,5 +1,6 @@
 /**
- * Sets timers on peer nodes that raise an alert if the node running proxroll does not come back from its reboot, and removes them after.
+ * Sets timers on peer nodes that raise an alert if the node running proxroll does not come back from its reboot. The timers are removed
+ * once the node is back.
  */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { writeRebootGuardNotifications, startRebootGuard, removeRebootGuardNotifications } from '../clients/reboot-guard.ts';
@@ -85,8 +86,8 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
 async function removeGuard(change: GuardChange, context: RunContext): Promise<void> {
   const shell = getHostShell(context, change.node);
   await stopUnit(shell, `${change.unit}.timer`);
-  // `told` means that notifications were stored on the peer, which matters if their receivers have since been removed from the
-  // configuration. Old journals lack that flag, so the current configuration is checked too.
+  // The notification file is removed if the journal says that it was written (`told`), even if notifications are no longer configured.
+  // Journals of older releases lack that flag, so the file is also removed whenever notifications are configured.
   if (change.told === true || context.runtime.buildRebootAlert !== undefined)
     await removeRebootGuardNotifications(shell, context.state().run);
   await context.record({ type: 'loan.returned', loan: change });

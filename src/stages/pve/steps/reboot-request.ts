@@ -10,9 +10,13 @@ import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts'
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
 
-/** Asks the node to reboot. If the reply is lost, the request may still have arrived, so it is checked instead of being repeated. */
+/**
+ * Asks the node to reboot. If the connection drops before the reply, the request may still have arrived, so the function checks the node's
+ * state instead of sending the request again.
+ */
 export async function requestNodeReboot(node: string, by: FastRebootMethod | undefined, context: RunContext): Promise<void> {
-  // The time is taken before the request, so that the uptime of any later boot is shorter than the time that has passed since.
+  // The time is recorded before the request is sent. After a real reboot, the node's uptime is then always shorter than the time since this
+  // moment.
   const pending = createPendingReboot(context);
   try {
     await orderReboot(getHostShell(context, node), context.state().run, by);
@@ -24,7 +28,10 @@ export async function requestNodeReboot(node: string, by: FastRebootMethod | und
   getPendingReboots(context).set(node, pending);
 }
 
-/** Reads whether the node is shutting down and whether the request's units have ended. A unit in an unknown state has not ended. */
+/**
+ * Reads whether the node is shutting down, and whether the systemd units that request the reboot have ended. A unit whose state is unknown
+ * counts as still running.
+ */
 async function readRebootRequestState(
   node: string,
   context: RunContext,
@@ -46,12 +53,18 @@ async function readRebootRequestState(
  * logind by five seconds, or more if that is configured.
  */
 const shutdownStartTimeoutMs = 60_000;
-/** The request is only checked this often, because each check costs a round trip. */
+/**
+ * How often the state of the reboot request is checked. It is not checked on every poll, because each check is another round trip to the
+ * node.
+ */
 const requestPollIntervalMs = 10_000;
 const requestLogLines = 3;
 
 interface PendingReboot {
-  /** This is the monotonic time of the request, or the time when a new process first saw the node still running. */
+  /**
+   * The monotonic time when the reboot was requested. If proxroll has restarted since, it is the time when the new process first saw the
+   * node still running.
+   */
   readonly sinceMs: number;
   checkedAtMs: number;
 }
@@ -75,9 +88,10 @@ export function wasUpBeforeRebootRequest(node: string, uptimeS: number, context:
 }
 
 /**
- * Detects a refused reboot. Since systemd 257, logind refuses even root while a program holds an inhibitor, as apt does when installing.
+ * Pauses the run if the node has refused to reboot. Since systemd 257, logind refuses a reboot even for root while a program holds an
+ * inhibitor lock, as apt does while it installs packages.
  *
- * @throws PauseError if the request has ended and the node is not shutting down.
+ * @throws PauseError if the reboot command has ended and the node is not shutting down.
  */
 export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'], context: RunContext): Promise<void> {
   const now = context.runtime.ports.clock.elapsed();
@@ -89,7 +103,7 @@ export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'
   const { stopping, isOver, log } = await readRebootRequestState(node, context);
   if (stopping || !isOver) return;
   if (by === 'quick') await unloadKexecKernel(node, context);
-  // The timeout starts again after a resume.
+  // The pending reboot is forgotten, so that the timeout starts from zero when the run is resumed.
   nodes.delete(node);
   throw new PauseError('reboot.refused', {
     what: `${node} did not shut down after the reboot request`,

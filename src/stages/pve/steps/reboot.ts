@@ -57,7 +57,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const storages = mapQueryResult(seen.storages, (all) => all.filter((storage) => storage.node === node));
     return { bootId, ...(host.answered ? buildPreRebootSummary(host.facts, storages) : {}) };
   },
-  // Quorum, Ceph and bootability need the full cluster state, so `assertSafeToReboot` checks them right before the request.
+  // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
+  // right before the reboot is requested.
   dependencies: ({ node }, _before, context) => {
     const seen = context.getClusterState();
     const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
@@ -70,14 +71,16 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
     if (trial !== undefined) await renewKernelTrial(node, trial, bootId, context);
     let cluster = await assertSafeToReboot(node, context);
-    // A guest that is starting or migrating to this node has no process yet, so we observe the whole cluster again.
+    // While tasks are running, a guest may be starting on or migrating to this node without having a process yet. The whole cluster is
+    // therefore checked again.
     if (!state.isQuiet) {
       await context.refreshClusterState();
       cluster = await assertSafeToReboot(node, context);
     }
     const method = await prepareFastReboot(step, cluster, state.bootId, context);
     try {
-      // An earlier request may have taken effect in the meantime, or someone may have started a guest that the reboot would stop.
+      // The node's state is read again if it may be outdated. An earlier reboot request may have taken effect in the meantime, or someone
+      // may have started a guest that the reboot would stop.
       if (!state.isQuiet || context.runtime.ports.clock.elapsed() - state.atMs > maxStepCacheAgeMs)
         state = await readPreRebootState(node, context);
       if (hasRestarted(by, bootId, state.bootId)) return;
@@ -114,8 +117,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const trial = findKernelTrial(node, context);
     if (trial !== undefined && running === trial.before) throw buildOldKernelPause(node, running, trial);
     if (expectedKernel !== undefined && running !== expectedKernel) {
-      // An administrator may have pinned the old kernel because the new one did not boot. Such a pin must be new, because a kernel that was
-      // pinned before the reboot would be `expectedKernel`.
+      // An administrator may have pinned the old kernel because the new one did not boot. A pin on the running kernel must have been set
+      // during this reboot, because otherwise that kernel would have been `expectedKernel`.
       const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
       if (pinned === running && pinnedForNextBoot === undefined)
         return {
@@ -147,7 +150,10 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   }),
 };
 
-/** A soft reboot that someone else requested does not count as the full reboot that we asked for. */
+/**
+ * Returns whether the boot IDs show that the requested kind of reboot has happened. If a full reboot was requested, a soft reboot does not
+ * count.
+ */
 function hasRestarted(by: RebootStep['by'], before: string, now: string): boolean {
   return by === 'soft' ? now !== before : !isSameKernelBoot(now, before);
 }
@@ -171,13 +177,15 @@ async function prepareFastReboot(
 }
 
 /**
- * Warns about processes that outlived a soft reboot, which units can request (`SurviveFinalKillSignal` in systemd.unit(5)).
+ * Warns about processes that kept running through a soft reboot. A systemd unit can opt into that with `SurviveFinalKillSignal` (see
+ * systemd.unit(5)).
  *
- * @param userspaceUptimeS The time since all other processes started.
+ * @param userspaceUptimeS The time since the soft reboot restarted user space.
  */
 async function warnAboutSurvivingProcesses(node: string, userspaceUptimeS: number, context: RunContext): Promise<void> {
   const programs = await runQuery(getHostShell(context, node), runningProgramsQuery);
-  // The margin is needed because the two times are read a moment apart, and one of them is rounded to seconds.
+  // The margin of five seconds is needed because the process ages and the uptime are read a moment apart, and one of them is rounded to
+  // seconds.
   const names = [...new Set(programs.flatMap(({ name, forS }) => (forS > userspaceUptimeS + 5 ? [name] : [])))];
   if (names.length === 0) return;
   await context.record({
@@ -197,11 +205,13 @@ const quorumTimeoutMs = 30_000;
 const preRebootStateCache = new SingleUseStepCache<PreRebootState>();
 
 interface PreRebootState {
-  /** This monotonic time shows whether the state is still fresh enough when the reboot is requested. */
+  /**
+   * The monotonic time when this state was read. It is used to decide whether the state must be read again before the reboot is requested.
+   */
   readonly atMs: number;
   readonly bootId: string;
   readonly stopping: boolean;
-  /** This maps each running VM's VMID to its process ID. */
+  /** The process ID of each running VM, by VMID. */
   readonly processes: Readonly<Record<string, number>>;
   readonly hold: QueryResult<readonly HoldFacts[]>;
   /** True if the node runs no Proxmox VE task and no other node is migrating a guest. */
@@ -229,7 +239,10 @@ async function readPreRebootState(node: string, context: RunContext): Promise<Pr
   return { atMs, bootId: bootId.value, stopping: stopping.value, processes: processes.value, hold, isQuiet };
 }
 
-/** Returns whether any other reachable node runs a migration or fails to respond. Every migration counts, because tasks name no target. */
+/**
+ * Returns whether any other node is migrating a guest, or was reachable before and now fails to respond. Any migration could be headed for
+ * `node`, because migration tasks do not name their target.
+ */
 async function mayOtherNodesBeMigrating(node: string, context: RunContext): Promise<boolean> {
   const others = context.getClusterState().nodes.filter(({ name, host }) => name !== node && host.answered);
   const moves = await Promise.all(

@@ -1,4 +1,4 @@
-/** Waits until a patched node is as healthy as before, both in its own view and in that of the cluster. */
+/** Waits until a patched node is as healthy as it was before, according to both the node itself and the rest of the cluster. */
 import { isDeepStrictEqual } from 'node:util';
 import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../clients/proxmox/cluster/status-broadcast.ts';
 import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
@@ -110,7 +110,10 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
   });
 }
 
-/** We poll quickly for the node's first status broadcast, which comes within ten seconds of its joining the cluster. */
+/**
+ * How often to poll for a rebooted node's first pvestatd status broadcast, which arrives within ten seconds of the node joining the
+ * cluster.
+ */
 const broadcastPollIntervalMs = 250;
 const broadcastWaitMs = 30_000;
 
@@ -119,12 +122,18 @@ function isBroadcastWaitOver({ id }: RejoinStep, context: RunContext): boolean {
   return step?.status !== 'in-flight' || context.runtime.ports.clock.now() - step.startedAtMs >= broadcastWaitMs;
 }
 
-/** Holds the last broadcast and the last result for each step that is only waiting for the node's status broadcast. */
+/**
+ * For each step that is only waiting for its node's next pvestatd broadcast, holds the broadcast last seen and the step's last check
+ * result.
+ */
 const getBroadcastWaits = createPerRunState(
   () => new Map<StepId, { readonly broadcast: QueryResult<PvestatdClusterStatus>; readonly answer: StepProbeResult }>(),
 );
 
-/** Returns the previous result as long as no node has broadcast a new status, which saves all other queries. */
+/**
+ * Returns the step's previous check result if no node has broadcast a new status since then. This avoids repeating all the other health
+ * queries.
+ */
 async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext): Promise<StepProbeResult | undefined> {
   const before = getBroadcastWaits(context).get(step.id);
   getBroadcastWaits(context).delete(step.id);
@@ -137,7 +146,7 @@ async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext):
 
 interface NodeCheckResult {
   readonly problems: readonly string[];
-  /** This many of the problems are resilvering pools, which recover by themselves but may take hours. */
+  /** How many of the problems are ZFS pools that are resilvering. Such pools recover by themselves, but may take hours. */
   readonly healing: number;
   readonly isStartingGuests: boolean;
   readonly errors: readonly string[];
@@ -157,7 +166,8 @@ async function checkNode({ node, before }: RejoinStep, context: RunContext): Pro
     clockSynchronised: clockSynchronisedQuery,
     kernelErrors: kernelErrorsQuery,
   });
-  // Interfaces may have new names after the boot, through name pinning or through pending changes from the Proxmox VE web interface.
+  // Only interfaces that are still in the network configuration are expected. A boot can rename interfaces, by applying name pinning or
+  // pending changes from the Proxmox VE web interface.
   const links = before.links === undefined ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
   const problems = listNodeRecoveryProblems(
     node,
@@ -181,7 +191,7 @@ function formatFirstErrors(errors: readonly string[]): string {
 }
 
 interface ClusterCheckResult {
-  /** No node can reach these storages any more, so this node is not to blame. */
+  /** The storages that no node can reach any more. Their outage is not attributed to the patched node. */
   readonly unreachableStorages: readonly string[];
   readonly broadcast: QueryResult<PvestatdClusterStatus>;
   readonly problems: readonly string[];
@@ -189,8 +199,8 @@ interface ClusterCheckResult {
 }
 
 /**
- * How long a shared storage must be unavailable on all nodes before it counts as an outage unrelated to this node. On a single node, a slow
- * mount looks the same as an outage.
+ * How long a shared storage must be unavailable on all nodes before its outage is considered unrelated to the patched node. The delay is
+ * needed because, with only one node, a slow mount looks the same as an outage.
  */
 const storageGraceMs = 60_000;
 
@@ -209,7 +219,7 @@ async function checkClusterView({ id, node, before }: RejoinStep, context: RunCo
   };
 }
 
-/** This gives an administrator time to finish restarting a guest by hand. */
+/** How long the run waits before it pauses over a stopped `onboot` guest, in case an administrator is restarting the guest by hand. */
 const manualRestartGraceMs = 2 * 60_000;
 
 /**
@@ -248,7 +258,10 @@ async function checkHaRecovery(
 
 /** Ceph recovery and ZFS resilvering can take hours on slow disks, and no other node may go down until they finish. */
 const healingTimeoutMs = 6 * 3_600_000;
-/** After this time we warn the user and poll less often, because each check costs seconds of CPU time. */
+/**
+ * If Ceph or ZFS is still recovering after this time, the user is warned and polling slows down, because each poll costs seconds of CPU
+ * time.
+ */
 const healingWarningDelayMs = 5 * 60_000;
 const healingPollIntervalMs = 30_000;
 
@@ -268,7 +281,8 @@ async function warnAboutSlowHealing(
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
   const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  // Any warning about the node since the step began must be this one, because the step logs no other lasting warning while it waits.
+  // The warning has already been logged if there is any warning about this node since the step began. The step leaves no other warning in
+  // place while it waits.
   const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
   if (!hasWarned)
     await context.record({

@@ -56,7 +56,7 @@ export const operationRetryDelayMs = 60_000;
 const storageTimeoutMs = 5 * 60_000;
 
 export interface ReturnState extends MigrationStepState<ReturnGuestsStep> {
-  /** These guests were still away in the last round. */
+  /** The guests that had not yet been moved back or started at the last poll. */
   away: readonly AwayGuest[];
   clusterObservedAtMs: number;
   haProgress: HaSettleProgress;
@@ -65,7 +65,7 @@ export interface ReturnState extends MigrationStepState<ReturnGuestsStep> {
 interface AwayGuest {
   readonly guest: GuestFacts;
   readonly loan: TemporaryGuestChange;
-  /** The guest was asked to shut down but is still running. It is started again once it has stopped. */
+  /** Set if the guest was asked to shut down but is still running. The run waits for it to stop and then starts it again. */
   readonly isShuttingDown?: true;
 }
 
@@ -103,14 +103,14 @@ export async function dispatchReturnMoves(
   const activeChanges = listGuestChangesToRevert(step, context).filter((change) => activeMoves.some(({ vmid }) => vmid === change.vmid));
   const starting = new Set([...ready.map(({ loan: change }) => change), ...activeChanges].filter(needsOnlyStart).map(({ vmid }) => vmid));
   const others = guests.filter(({ vmid }) => starting.has(vmid));
-  // The node's own guests go first, because the guests that made room for them only fit at home once they have left.
+  // The node's own guests return first. Guests that were moved to make room for them only fit on their original nodes again after that.
   const due = [...ready]
     .sort((a, b) => Number(a.loan.home !== step.node) - Number(b.loan.home !== step.node))
     .filter(({ guest, loan: change }) => !needsOnlyStart(change) || mayStartGuestYet(guest, others, cluster));
   const sent: InFlightMove[] = [];
   for (const awayGuest of due) {
     const { guest, loan: change } = awayGuest;
-    // The HA manager applies its own concurrency limit.
+    // HA guests are exempt from proxroll's concurrency limit, because the HA manager applies its own.
     const isManaged = change.kind === 'ha-moved' || change.kind === 'ha-stopped';
     const isTargetAtLimit =
       guest.node !== change.home && isAtIncomingMigrationLimit(change.home, [...activeMoves, ...sent], cluster, limits);
@@ -137,9 +137,8 @@ export async function dispatchReturnMoves(
 }
 
 /**
- * Journals the guests that are back or need nothing more.
- *
- * @returns The guests that still have to be moved or started, without those that were given up.
+ * Returns the guests that still have to be moved back or started, except those that the run has given up on. Guests that need no further
+ * action are recorded as finished in the journal.
  */
 async function listGuestsStillAway(
   activeMoves: readonly GuestMove[],
@@ -169,7 +168,8 @@ async function listGuestsStillAway(
       await context.record({ type: 'loan.returned', loan: change, detail: settled });
       continue;
     }
-    // The grace period may only seem to be over because the clock has jumped, in which case the guest could still be shutting down.
+    // A guest whose shutdown timed out may still be shutting down, because a jump of the wall clock can make its grace period seem to be
+    // over.
     const askedAtMs = findTimedOutShutdownStartMs(guest, change, context);
     const hasFailedBefore = askedAtMs !== undefined || wasGuestRestartedByFailedMoveHome(guest, mover.beganAtMs, context);
     const needsOperation =
@@ -181,7 +181,10 @@ async function listGuestsStillAway(
   return away;
 }
 
-/** Stops waiting for a slow shutdown. The guest is reported, and a later attempt starts it if it has stopped by then. */
+/**
+ * Stops waiting for a guest that is slow to shut down, and marks it to be reported. If the step runs again later and the guest has stopped
+ * by then, the guest is started.
+ */
 async function giveUpOnShutdown(
   change: TemporaryGuestChange,
   { node }: GuestFacts,
@@ -213,7 +216,10 @@ function checkHaSettleTimeout(unsettled: UnsettledHaState | undefined, mover: Re
   });
 }
 
-/** Lists the stopped guests that can be started. They are started before the run pauses because of another guest. */
+/**
+ * Lists the stopped guests that can be started now. The run starts them before it pauses over a problem with another guest, so that they do
+ * not stay down during the pause.
+ */
 async function listStartableGuests(away: readonly AwayGuest[], { records, context }: ReturnState): Promise<readonly AwayGuest[]> {
   const down: AwayGuest[] = [];
   const candidates = away.filter(

@@ -47,8 +47,8 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     };
     const strategy: GuestMoverStrategy = {
       onCommandSuccess: (move) => {
-        // After the last move, prefetch the cluster state for the next node. Skip this while packages are being removed, because the state
-        // would show dpkg as busy.
+        // When the last guest is back, the cluster state is prefetched for the next node. The prefetch is skipped while packages are being
+        // removed, because the state would show dpkg as busy.
         const isLast = [...getActiveGuestMoves(context), ...listGuestChangesToRevert(step, context)].every(
           ({ vmid }) => vmid === move.vmid,
         );
@@ -68,7 +68,7 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     }
     await assertGuestsStartOnPatchedNode(step, findNextNode(step, context), mover.records.list(), context);
     if (result.done) return;
-    // The run pauses here, because the engine's retry would wait for the whole timeout again.
+    // The step pauses the run itself. If it merely failed, the engine would retry it and wait for the whole timeout again.
     const now = await checkGuestsAreHome(step, context);
     if (!now.yes) throw new PauseError('return.deadline', buildTimeoutReason(step, now.seen));
   },
@@ -78,8 +78,8 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
 };
 
 /**
- * Checks that every guest is back on its home node or has been reported as unable to return. The journal answers that, so only the HA
- * manager's state has to be queried.
+ * Checks that every guest is back on its original node or has been reported as unable to return. The guests' status is taken from the
+ * journal, so only the HA manager's state has to be queried.
  */
 async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): Promise<StepProbeResult> {
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
@@ -114,14 +114,17 @@ function finishIfNothingToReturn(
   return { done: true };
 }
 
-/** The return is journaled at once, because the guest's cluster-wide status lags by up to ten seconds. */
+/**
+ * Handles a successful move back or start. The guest is recorded as returned at once, because its cluster-wide status lags by up to ten
+ * seconds.
+ */
 async function handleReturnSuccess({ vmid, how }: GuestMove, node: string, { records, context }: ReturnState): Promise<void> {
   const change = findGuestTemporaryChange(vmid, context);
   const record = records.get(vmid);
   if (how === 'start' && record.offlineMoveFailure !== undefined && change?.home !== node)
     record.strandedReason = record.offlineMoveFailure;
-  // If the run gave up on draining a node, a shutdown from that drain may only finish now. Such a guest is not back yet, because it still
-  // has to be started.
+  // A completed shutdown or offline migration does not count as a return, because the guest still has to be started. This includes a late
+  // shutdown from a drain that the run has abandoned.
   if (change !== undefined && node === change.home && how !== 'halt' && how !== 'offline-migration' && how !== 'shutdown')
     await context.record({ type: 'loan.returned', loan: change, detail: how === 'start' ? 'it is running' : 'it is back' });
 }
@@ -129,7 +132,8 @@ async function handleReturnSuccess({ vmid, how }: GuestMove, node: string, { rec
 async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: FailedGuestOperation, mover: ReturnState): Promise<void> {
   const { context } = mover;
   const { vmid, title, how, from, to } = move;
-  // This is not a failed attempt: a guest that is down or still shutting down is started in a later round.
+  // If the guest is stopped or still shutting down, the failure is not counted against its attempts. The guest is started in a later
+  // iteration.
   if (stoppedOn !== undefined || listMovesOfGuest(context.state(), vmid).at(-1)?.mayStop === true) return;
   const failures = addFailedMoveAttempt(vmid, { to, why }, mover);
   const wasMoved = findGuestTemporaryChange(vmid, context)?.kind === 'guest-moved';

@@ -1,4 +1,4 @@
-/** Waits until no check blocks the run and all the facts that it needs are known. */
+/** Waits until no preflight check blocks the run and all facts that the run needs have been read. */
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -19,22 +19,25 @@ import { findUnreadableRebootFact } from '../plan/reboot-decision.ts';
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
 export const freshClusterStateMaxAgeMs = 15_000;
 
-/** Many blockers clear within this time, such as a short task, a change of the HA master, or missing metrics after a boot. */
+/**
+ * How long the run waits for blocking findings to clear. Many causes go away within this time, such as a short task, a change of the HA
+ * master, or missing metrics after a boot.
+ */
 const blockerTimeoutMs = 120_000;
 const minPollIntervalMs = 10_000;
-/** Long waits back off to this interval, because observing the cluster costs each node a second of CPU time. */
+/** The longest interval between polls during a long wait. Polling slows down because each poll costs every node a second of CPU time. */
 const maxPollIntervalMs = 5 * 60_000;
-/** Shorter waits are not reported to the user. */
+/** The user is only warned that the run is waiting once the wait has lasted this long. */
 const waitWarningDelayMs = 15_000;
 
 /**
- * Observes the cluster until no check blocks. It waits for two minutes, or longer if the only blockers clear by themselves, such as a
- * backup or a storage that is coming back.
+ * Polls the cluster until no preflight check blocks the run. The function waits for up to two minutes. It waits longer if all remaining
+ * problems will clear by themselves, such as a running backup or a storage that is coming back online.
  *
  * @param subject The machine that warnings are about.
- * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this and no guest has moved since.
- * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop the run during that wait, so only set this where
- *   no change is in progress.
+ * @param maxStateAgeMs The cached cluster state is used for the first check if it is younger than this and no guest has moved since.
+ * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop the run during that wait, so callers must only
+ * set this while no change is in progress.
  * @returns The cluster state that passed the checks.
  * @throws PauseError that lists every blocking finding.
  */
@@ -49,7 +52,7 @@ export async function waitForChecksToPass(
   const beganMs = clock.elapsed();
   let deadlineMs = beganMs + blockerTimeoutMs;
   const warnedTimeouts = new Set<number>();
-  // When a long wait ends, the backoff and the warning delay start again for any blockers that remain.
+  // When a slow problem such as a backup has cleared, the poll backoff and the warning delay are reset for any problems that remain.
   let [sinceMs, wasSlow] = [beganMs, false];
   let fresh = context.getClusterStateAgeMs() < maxStateAgeMs;
   for (;;) {
@@ -64,7 +67,8 @@ export async function waitForChecksToPass(
     const isSlow = timeoutMs > blockerTimeoutMs;
     if (wasSlow && !isSlow) sinceMs = clock.elapsed();
     wasSlow = isSlow;
-    // Blockers that follow a long wait, such as memory that is not reported yet, get the full short timeout.
+    // The deadline moves forward during a long wait, so that a problem that appears afterwards, such as missing memory metrics, still gets
+    // the full `blockerTimeoutMs` to clear.
     if (isSlow) deadlineMs = Math.min(clock.elapsed() + blockerTimeoutMs, beganMs + timeoutMs);
     if (isLastAttempt && cluster !== undefined && clock.elapsed() >= deadlineMs)
       throw new PauseError('check.blocked', {
@@ -86,14 +90,14 @@ export async function waitForChecksToPass(
   }
 }
 
-/** A guest that serves a storage takes some minutes to boot. */
+/** How long the run waits for an unavailable storage, which may be served by a guest that is still booting. */
 const storageTimeoutMs = 10 * 60_000;
 
 /**
- * Returns how long the blockers may take to clear by themselves, or 0 if they will not.
+ * Returns how long to wait for the blocking findings to clear by themselves, or 0 if they will not clear.
  *
- * Backups, clones and manual migrations have no limit, and neither have the guest locks that they hold. An unavailable storage gets a few
- * minutes, and so do the guests that cannot move without it.
+ * There is no limit for backups, clones and manual migrations, or for the guest locks that they hold. The limit is a few minutes for an
+ * unavailable storage, and for guests that cannot migrate because of it.
  */
 function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
   const only = (expected: RegExp) => blocking.every(({ check: word, passes }) => passes === true || expected.test(word));
@@ -108,7 +112,7 @@ async function honourControlRequest(waitedFor: string, context: RunContext): Pro
   if (request === 'pause') throw createRequestedPause(`the run was waiting for this to clear: ${waitedFor}`);
 }
 
-/** Builds the pause for a process that was stopped while it was waiting. */
+/** Builds the `PauseError` for the case that proxroll is stopped while it waits for the checks to pass. */
 function buildStoppedPause(waitedFor: string): PauseError {
   return new PauseError('asked', {
     what: 'the run was asked to stop',
@@ -117,7 +121,10 @@ function buildStoppedPause(waitedFor: string): PauseError {
   });
 }
 
-/** Returns `undefined` after a transient error, as when even the local node does not respond. On the last attempt it rethrows the error. */
+/**
+ * Reads the cluster state again. After a transient error, such as an unresponsive local node, the function returns `undefined`, or rethrows
+ * the error if this was the last attempt.
+ */
 async function tryRefreshState(context: RunContext, isLastAttempt: boolean): Promise<ClusterState | undefined> {
   try {
     return await context.refreshClusterState();
@@ -128,7 +135,7 @@ async function tryRefreshState(context: RunContext, isLastAttempt: boolean): Pro
 }
 
 /**
- * Waits for the checks that must pass before a node's turn starts or continues. See `waitForChecksToPass` for the timeouts.
+ * Waits for the checks that must pass before patching of a node starts or continues. See `waitForChecksToPass` for the timeouts.
  *
  * @param options Set `reboots` if the node is about to reboot.
  */
@@ -143,8 +150,9 @@ export async function waitForNodeChecksToPass(
 }
 
 /**
- * Returns whether the reboot checks must pass before the reboot is even prepared. That is the case if only slow work such as a backup
- * blocks it, or if the node would not boot again, because then no boot entry may be set.
+ * Returns whether the run must wait for the reboot checks before it even prepares the reboot. It must wait in two cases:
+ * - The reboot is blocked only by slow work, such as a backup.
+ * - The node would fail to boot, in which case no boot entry may be set.
  */
 export function mustCheckBeforePreparingReboot(node: string, context: RunContext): boolean {
   const blockers = buildNodeChecks(node, context, { reboots: true })(context.getClusterState()).filter(isBlockingFinding);
@@ -201,14 +209,16 @@ export async function waitForNodeFacts(node: string, context: RunContext, maxSta
 }
 
 /**
- * Waits at the end of a run until all patched nodes, and all nodes that host guests of the plan, are online. A node that went down needs
- * the administrator, and guests cannot return before it is back. If no vote is missing, this takes one local query.
+ * Waits at the end of a run until all patched nodes, and all nodes that host guests named in the plan, are online. An offline node needs
+ * the administrator's attention, and its guests cannot move back until it is up. If all quorum votes are present, the check takes only one
+ * local query.
  *
  * @throws PauseError
  */
 export async function waitForNodesOnline(context: RunContext): Promise<void> {
   const { run, loans, plan, nodesDone, node: own } = context.state();
-  // A resumed run may already have patched machines of later stages, which are not nodes.
+  // Only Proxmox VE nodes are considered. In a resumed run, `nodesDone` may also list guests and other machines that later stages have
+  // patched.
   const patched = nodesDone
     .filter(({ stage, packages, rebooted }) => stage === undefined && (packages > 0 || rebooted))
     .map(({ node }) => node);
@@ -226,8 +236,8 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
 }
 
 /**
- * The length of one round of the HA manager, and our longest poll interval. Changes that the HA manager writes to pmxcfs wake us sooner,
- * but changes in a guest's status do not.
+ * The longest interval between polls, which equals one cycle of the HA manager. Polling resumes sooner when the HA manager writes to
+ * pmxcfs, but not when only a guest's status changes.
  */
 const haRoundMs = 10_000;
 

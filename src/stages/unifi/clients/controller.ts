@@ -1,6 +1,6 @@
 /**
- * Talks to a UniFi console, UniFi OS Server or the classic Network application. These allow only five logins a minute, so a run keeps one
- * session.
+ * An API client for a UniFi console, UniFi OS Server or the classic UniFi Network application. These controllers allow only five logins a
+ * minute, so a run reuses one session.
  */
 import { z } from 'zod';
 import { formatHttpsOrigin } from '../../../model/network/address.ts';
@@ -19,12 +19,12 @@ export interface UnifiControllerAddress {
 }
 
 const requestTimeoutMs = 20_000;
-/** A response can hold hundreds of devices, each with all of its ports. */
+/** The size limit is generous, because one response can describe hundreds of devices, each with all of its ports. */
 const maxResponseBytes = 64 * 1024 * 1024;
 const loginBackoffMs = 60_000;
 
 const responseSchema = z.object({ meta: z.object({ rc: z.string(), msg: z.string().optional() }), data: z.array(z.unknown()) });
-/** Consoles and the newer parts of the application report errors in this format. */
+/** The error response format of UniFi consoles and of the newer API endpoints of the Network application. */
 const errorSchema = z.object({
   code: z.union([z.string(), z.number()]).optional(),
   message: z.string().optional(),
@@ -45,7 +45,7 @@ export class UnifiController {
   #nextLoginMs = Number.NEGATIVE_INFINITY;
   #failedLogins = 0;
 
-  /** Error messages are redacted, because the controller may echo the credentials. */
+  /** Removes the credentials from an error message, because the controller may echo them back. */
   readonly #redact: (text: string) => string;
 
   constructor(
@@ -62,12 +62,18 @@ export class UnifiController {
     return this.#requestRows({ path: '/api/self/sites', effect: 'reads' });
   }
 
-  /** @param path A path within the site, such as `stat/device`. */
+  /**
+   * Reads data from the site's API.
+   *
+   * @param path A path relative to the site, such as `stat/device`.
+   */
   async read(path: string, body?: object): Promise<readonly unknown[]> {
     return this.#requestRows({ path: `/api/s/${this.address.site}/${path}`, ...(body === undefined ? {} : { body }), effect: 'reads' });
   }
 
-  /** Success only means that the controller accepted the command, not that the device has executed it. */
+  /**
+   * Sends a command to the site's API. Success only means that the controller accepted the command, not that the device has executed it.
+   */
   async sendCommand(path: string, body: object): Promise<readonly unknown[]> {
     return this.#requestRows({ path: `/api/s/${this.address.site}/${path}`, body, effect: 'changes' });
   }
@@ -90,7 +96,7 @@ export class UnifiController {
     throw this.#toError(response, parsed?.meta.msg);
   }
 
-  /** Logs in again, once, if the session has expired. */
+  /** Sends a request to the controller. If the session has expired, the client logs in again and retries the request once. */
   async #request(request: ApiRequest, prefix: string): Promise<HttpResponse> {
     for (const isLast of [false, true]) {
       await this.#ensureLoggedIn();

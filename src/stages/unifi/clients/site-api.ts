@@ -14,7 +14,7 @@ const macSchema = z
   .regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'not a MAC address');
 /** The controller may send an empty string instead of a MAC address. */
 const optionalMacSchema = optionalJsonField(z.union([z.literal('').transform(() => undefined), macSchema]));
-/** Names come from users and vendors, so they are cut to one short line. */
+/** Parses a device or site name. Names are shortened to a single line, because users and vendors can put any text in them. */
 const labelSchema = lenientString.transform((text) => toSingleLine(text, 100));
 const versionSchema = lenientString.refine((text) => text === '' || isValidPackageVersion(text), 'not a version');
 const uplinkSchema = z.object({ uplink_mac: optionalMacSchema });
@@ -87,7 +87,11 @@ export async function fetchUnifiDevices(controller: UnifiController): Promise<re
   return rows.map((row) => toNetworkDevice(row, macs));
 }
 
-/** @param macs The MAC addresses of all devices of the site. */
+/**
+ * Converts a device from the controller's API into proxroll's model.
+ *
+ * @param macs The MAC addresses of all devices of the site.
+ */
 function toNetworkDevice(row: DeviceRow, macs: ReadonlySet<string>): NetworkDevice {
   const { version, upgrade_to_firmware: newer, model = '', x_ssh_hostkey_fingerprint: hostKey = '' } = row;
   const startedAtS = row.startup_timestamp ?? (row.uptime === undefined ? undefined : (row.last_seen ?? 0) - row.uptime);
@@ -141,7 +145,7 @@ export async function fetchWiredClients(controller: UnifiController): Promise<re
   );
 }
 
-/** A soft restart keeps PoE on, so the devices that this one powers stay up. */
+/** Asks the controller for a soft restart of a device. A soft restart keeps PoE on, so any equipment that the device powers stays up. */
 export async function requestDeviceRestart(
   controller: UnifiController,
   { mac: macAddress, kind }: Pick<NetworkDevice, 'mac' | 'kind'>,
@@ -157,15 +161,15 @@ export async function requestFirmwareUpgrade(controller: UnifiController, { mac:
 
 const backupSchema = z.object({ time: optionalJsonField(lenientNumber), url: optionalJsonField(z.string()) });
 
-/** Returns `undefined` if the controller has no backup. */
+/** Returns the time of the controller's newest backup, or `undefined` if it has no backup. */
 export async function fetchLastControllerBackupMs(controller: UnifiController): Promise<number | undefined> {
   const times = parseRows(backupSchema, await controller.read('cmd/backup', { cmd: 'list-backups' })).flatMap(({ time }) => time ?? []);
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /**
- * Backs up the settings without statistics. Success is judged by the response, because the controller's backup list shows only scheduled
- * backups.
+ * Creates a backup of the controller's settings, without statistics. Only the response shows whether the backup succeeded, because the
+ * controller lists only scheduled backups afterwards.
  */
 export async function createControllerBackup(controller: UnifiController): Promise<void> {
   const made = parseRows(backupSchema, await controller.sendCommand('cmd/backup', { cmd: 'backup', days: 0 }));
@@ -173,7 +177,11 @@ export async function createControllerBackup(controller: UnifiController): Promi
     throw new WebServiceError('refused', 'the controller did not create a backup', "create a backup in the controller's settings");
 }
 
-/** @throws WebServiceError that names the first invalid field. */
+/**
+ * Validates the rows of a controller response against a schema.
+ *
+ * @throws WebServiceError that names the first invalid field.
+ */
 function parseRows<T>(schema: z.ZodType<T>, rows: readonly unknown[]): readonly T[] {
   return rows.map((row) => {
     const parsed = schema.safeParse(row);

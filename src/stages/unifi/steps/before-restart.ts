@@ -43,7 +43,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
 };
 
 /**
- * Reads the network and what would be cut off while the device restarts.
+ * Reads the current network topology and determines what would be disconnected while the device restarts.
  *
  * @throws PauseError, UnreadableStateError, WebServiceError
  */
@@ -60,8 +60,8 @@ export async function readDeviceRestartImpact(
 }
 
 /**
- * Checks that restarting the device now would not break quorum or storage access. This is for places that the automatic check before each
- * step does not cover.
+ * Checks that restarting the device now would not break quorum or storage access. The engine makes the same check before each step, so this
+ * function is only needed when a restart is requested later within a step.
  *
  * @throws PauseError if something important depends on the device.
  * @throws UnreadableStateError, WebServiceError

@@ -19,7 +19,10 @@ import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-resta
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** A device that still reports its old boot time after this long, by the controller's clock, has ignored the command. */
+/**
+ * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
+ * its old boot time after that, it has ignored the command.
+ */
 const ignoredAfterS = { restart: 180, firmware: 900 } as const;
 /** Some devices report only an uptime, so their computed boot time varies by a few seconds. */
 const bootTimeToleranceS = 30;
@@ -27,16 +30,22 @@ const pollMs = 10_000;
 
 interface StateBeforeRestart {
   readonly startedAtS: number;
-  /** The MAC addresses of the downstream devices that were up. */
+  /** The MAC addresses of the devices that are connected through this device and were online before its restart. */
   readonly below: readonly string[];
 }
 
 interface SentCommands {
-  /** The IDs of steps that the current proxroll process started. For these, no interrupted earlier process can have sent the command. */
+  /**
+   * The IDs of the steps that the current proxroll process began. For any other step, an earlier process may have sent the restart command
+   * before it was interrupted.
+   */
   readonly begun: Set<string>;
-  /** For each step whose command was accepted, the time in seconds of the device's last report before that command. */
+  /**
+   * Maps the ID of each step whose command the controller accepted to the time, in seconds, when the device last checked in before that
+   * command.
+   */
   readonly accepted: Map<string, number>;
-  /** The devices of these steps were restarted over SSH, which must not happen twice. */
+  /** The IDs of the steps whose device has already been restarted over SSH. A device must not be restarted that way twice. */
   readonly overSsh: Set<string>;
 }
 
@@ -123,7 +132,8 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     }
     const problem = findRecoveryProblem(first, before);
     if (problem !== undefined) return { yes: false, seen: problem };
-    // The device has to report twice, because it may reconnect only for a moment.
+    // The device must check in with the controller a second time before it counts as recovered, because it may have reconnected only
+    // briefly.
     await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
     const again = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const laterProblem = findRecoveryProblem(again, before);
@@ -183,7 +193,9 @@ function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, sentAtS: n
   return condition.is === 'up' && seenAtS >= sentAtS + (version === undefined ? ignoredAfterS.restart : ignoredAfterS.firmware);
 }
 
-/** A device has recovered only when the devices downstream of it are back as well. */
+/**
+ * Returns why the device has not recovered from its restart yet, if it has not. The devices connected through it must be back online too.
+ */
 function findRecoveryProblem(
   { device, devices }: Pick<Awaited<ReturnType<typeof fetchUnifiDeviceSnapshot>>, 'device' | 'devices'>,
   before: StateBeforeRestart,
@@ -216,12 +228,12 @@ async function waitForCommandOutcome(
       const { device, id } = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
       if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
       if (hasIgnoredCommand(device, sentAtS, id.version)) {
-        // The network may have changed during the wait.
+        // The safety check is repeated before the command is sent again, because the network may have changed during the wait.
         await assertDeviceRestartSafe(step, context);
         return false;
       }
     } catch (error) {
-      // The controller itself may be restarting.
+      // Transient errors are ignored, because the controller itself may be restarting.
       if (!isTransientError(error)) throw error;
     }
     if (context.stop.aborted) throw new ProcessStoppedError(step);

@@ -17,7 +17,8 @@ export const checkServices: PreflightCheck = ({ hosts, cluster }) =>
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
       const what = `${name} is not running on ${node}`;
-      // Many administrators disable these services when they have no HA resources, so this is not a failure.
+      // Many administrators disable the HA services when they have no HA resources, so an inactive HA service is not a failure in that
+      // case.
       if (haServices.includes(shortName) && haUnused && state === 'inactive')
         return { severity: 'info', subject: node, what, seen: `it is ${state}, and HA is not in use`, next: '' };
       const isBlocking = !isStandalone && (clusterServices.includes(shortName) || (haServices.includes(shortName) && !haUnused));
@@ -46,7 +47,9 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
       : [],
   );
 
-/** Reports processes whose executables were replaced by an upgrade. This is only informational, because they still work. */
+/**
+ * Reports processes whose executables were replaced by an upgrade. The finding is only informational, because the processes keep working.
+ */
 export const checkOutdatedProcesses: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { staleProcesses, vmProcesses } }) => {
     if (staleProcesses === undefined || !staleProcesses.known) return [];

@@ -88,8 +88,10 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
 }
 
 /**
- * Returns ZFS's own advice, plus a fix for a hostid mismatch on the root pool. That pool cannot be exported, but a rebuilt initramfs
- * imports it with the node's current hostid.
+ * Returns the advice from `zpool status`. If the pool's hostid does not match the node's, a fix for the root pool is appended.
+ *
+ * The usual fix is to export and import the pool, but a root pool cannot be exported. Rebuilding the initramfs makes the next boot import
+ * the pool with the node's current hostid.
  */
 function getPoolAdvice({ status, action }: ZfsPoolFacts): string {
   const hasHostidMismatch = /^Mismatch between pool hostid and system hostid/.test(status);

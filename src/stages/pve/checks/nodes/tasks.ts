@@ -11,7 +11,7 @@ import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { BackupServerTask } from '../../../../model/cluster/node.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
 
-/** These task types are migrations. The task list shows only their source node, so any other node may be the target. */
+/** The Proxmox VE task types for VM and container migrations. A task names only its source node, so any other node may be the target. */
 export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
@@ -56,8 +56,8 @@ interface BackupServer {
 }
 
 /**
- * Checks that Proxmox Backup Server is idle, on the node and in guests that stop with it. A reboot would interrupt incoming backups and
- * the server's own jobs.
+ * Checks that no Proxmox Backup Server is busy, whether it is installed on the node itself or in a guest that stops for the node's reboot.
+ * A reboot would interrupt incoming backups and the server's own jobs.
  */
 export const checkBackupServer: PreflightCheck = (context) =>
   context.hosts.flatMap(({ node, facts }) =>

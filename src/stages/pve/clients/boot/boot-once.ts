@@ -111,7 +111,7 @@ export function assessBootOnceSupport({
   return assessGrubMount(grubFolder.value);
 }
 
-/** This matches the partitions of plain disks. GRUB may be unable to write to any other kind of device. */
+/** Matches the device paths of partitions on plain disks. GRUB may be unable to write to any other kind of device. */
 const plainPartition = /^\/dev\/(?:(?:sd|vd|xvd|hd)[a-z]+\d+|nvme\d+n\d+p\d+|mmcblk\d+p\d+)$/;
 
 function assessGrubMount(mount: MountFacts | 'none'): QueryResult<BootOnceSupport> {
@@ -126,10 +126,10 @@ function assessGrubMount(mount: MountFacts | 'none'): QueryResult<BootOnceSuppor
 }
 
 /**
- * bootctl is in the systemd package on Debian 11, in systemd-boot on 12 and in systemd-boot-tools on 13, so a release upgrade can remove
- * it.
+ * Returns the package that must be installed to get `bootctl`, or `undefined` if `bootctl` is already installed.
  *
- * @returns The package to install, or `undefined` if bootctl is installed.
+ * A Debian release upgrade can remove `bootctl`, because it is in `systemd` on Debian 11, in `systemd-boot` on Debian 12 and in
+ * `systemd-boot-tools` on Debian 13.
  */
 function findMissingBootctlPackage(installed: InstalledVersions): string | undefined {
   if (installed['systemd-boot'] !== undefined || installed['systemd-boot-tools'] !== undefined) return undefined;

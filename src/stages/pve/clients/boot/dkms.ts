@@ -9,8 +9,8 @@ import { knownValue, type QueryResult } from '../../../../model/query-result.ts'
 const statusRow = /^(\w[\w.+-]{0,99})\/([\w.+~:-]{1,100})(?:, ([\w.+~-]{1,100}), \w{1,20})?: ([a-z-]{1,20})( \(.*)?$/;
 
 /**
- * Matches the remarks with which `dkms status` flags a damaged build; dkms 3.0 begins them with `WARNING!`. The remark that an original
- * module was saved is harmless and does not match.
+ * Matches the warnings that `dkms status` prints for a damaged build. In dkms 3.0 they begin with `WARNING!`. The note that an original
+ * module was saved is harmless, so the pattern does not match it.
  */
 const damagedBuildPattern = /WARNING!|Differences between|modules are missing/;
 
@@ -28,7 +28,7 @@ export const dkmsStatusQuery: Query<readonly DkmsBuild[]> = textQuery(
     }),
 );
 
-/** DKMS keeps each build as `NAME/VERSION/KERNEL/ARCHITECTURE/module/MODULE.ko`, which may be compressed. */
+/** Lists the modules that DKMS has built. Each is stored as `NAME/VERSION/KERNEL/ARCHITECTURE/module/MODULE.ko`, possibly compressed. */
 export const dkmsModulesQuery: Query<DkmsFacts['modules']> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /var/lib/dkms -mindepth 6 -maxdepth 6 -path */module/*.ko* -printf %P\\n')),
   (text, source) =>
@@ -49,6 +49,8 @@ export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
 );
 
 /**
+ * Reads which kernel modules DKMS has built on the host.
+ *
  * @returns `undefined` if dkms is not installed.
  * @throws ShellError
  */

@@ -35,7 +35,7 @@ export const kernelErrorsQuery: Query<readonly string[]> = textQuery(
 const callerPrefix = /^\[ *[TC]\d+\] /gm;
 
 /**
- * Reads the same errors from the kernel's ring buffer. Source: `man dmesg`.
+ * Reads the kernel messages with priority `err` or worse from the kernel's ring buffer. Source: `man dmesg`.
  *
  * @throws CommandFailedError
  */
@@ -60,7 +60,10 @@ function parseKernelErrors(text: string): readonly string[] {
   return [...new Set(nonEmptyLines(redactLikelySecrets(text)).map(maskNumbersInKernelMessage))];
 }
 
-/** This matches PCI and MAC addresses such as `0000:af:00.0`. It accepts `#`, because lines stored by older releases are partly masked. */
+/**
+ * Matches PCI and MAC addresses such as `0000:af:00.0`. A `#` is accepted in place of a number, because older proxroll releases stored
+ * messages in which some numbers had already been replaced by `#`.
+ */
 const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
 
 /** Replaces the numbers in a message with `#`. Applying it twice gives the same result. */

@@ -1,6 +1,6 @@
 /**
- * Sets up a kernel trial: the running kernel is pinned as the default, and the boot loader uses the new one for a single boot. The setting
- * is read back, because firmware may refuse the write.
+ * Sets up a trial boot of a new kernel: the running kernel is pinned as the default, and the new kernel is selected for the next boot only.
+ * The selection is read back afterwards, because the firmware may refuse to store it.
  */
 import type { KernelTrial, BootOnceLoader } from '../../../../model/cluster/node.ts';
 import type { ShellCommand } from '../../../../ports/shell.ts';
@@ -24,12 +24,12 @@ import {
   type Query,
 } from '../../../../clients/core/query.ts';
 
-/** The command copies the kernels and the pin to every EFI partition. */
+/** Builds the command that copies the kernels and the kernel pin to every EFI system partition. */
 function refreshCommand(): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'refresh');
 }
 
-/** @param entry The boot entry, or an empty string to clear it. */
+/** Builds the command that selects a systemd-boot entry for the next boot only. An empty `entry` clears the selection. */
 function oneShotCommand(entry: string): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.file, 'bootctl', 'set-oneshot', assertNotCliOption(entry));
 }

@@ -47,7 +47,7 @@ export const isKernelLockedDownQuery: Query<boolean> = optionalFileQuery(
   (text, source) => matchOutputOrThrow(text, /^(?:\w+ )*\[(\w+)\](?: \w+)*\s*$/, 'the kernel lockdown mode', source)[0] !== 'none',
 );
 
-/** Reads whether kexec is disabled until the next boot or missing from the kernel. */
+/** Reads whether kexec is unavailable, either because it is disabled until the next boot or because the kernel was built without it. */
 export const isKexecDisabledQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/kexec_load_disabled'),
   true,
@@ -55,8 +55,9 @@ export const isKexecDisabledQuery: Query<boolean> = optionalFileQuery(
 );
 
 /**
- * Reads whether the running kernel was started by kexec, whose boot loader ID is 13 (Linux x86 boot protocol). The observed values are 208
- * after kexec, 114 after GRUB 2.06 under EFI, and 33 after GRUB 2.12, which uses the kernel's EFI stub.
+ * Reads whether the running kernel was started by kexec. The upper bits of `bootloader_type` hold the boot loader ID, which is 13 for kexec
+ * (see the Linux x86 boot protocol). The file was observed to contain 208 after kexec, 114 after GRUB 2.06 under EFI, and 33 after GRUB
+ * 2.12, which uses the kernel's EFI stub.
  */
 export const wasBootedByKexecQuery: Query<boolean> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/bootloader_type'),
@@ -78,7 +79,7 @@ export async function readKernelCommandLine(target: HostShell, kernel: string, l
   );
 }
 
-/** proxmox-boot-tool writes the first line of this file into every systemd-boot entry. */
+/** Reads the first line of /etc/kernel/cmdline, which proxmox-boot-tool writes into every systemd-boot entry. */
 const kernelCmdlineQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/kernel/cmdline'),
   (text, source) => {
@@ -89,7 +90,7 @@ const kernelCmdlineQuery: Query<string> = textQuery(
 );
 
 /**
- * Returns the command line of the kernel's first menu entry, because recovery entries come later.
+ * Returns the kernel command line from the first GRUB menu entry for this kernel. Later entries for the same kernel are recovery entries.
  *
  * @throws UnparsableOutputError if there is no such entry, or if it contains quotes or variables that GRUB would expand.
  */
@@ -130,7 +131,7 @@ export function buildKexecLoadCommand(kernel: string, commandLine: string, panic
   );
 }
 
-/** Reads whether a kernel is loaded for kexec. Newer versions of `systemctl reboot` would start it too. */
+/** Reads whether a kernel is loaded for kexec. With newer systemd versions, even a plain `systemctl reboot` would boot a loaded kernel. */
 export const isKexecLoadedQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/sys/kernel/kexec_loaded'),
   false,
@@ -138,7 +139,7 @@ export const isKexecLoadedQuery: Query<boolean> = optionalFileQuery(
 );
 
 /**
- * Unloads the kexec kernel, and succeeds even if none is loaded. Otherwise a later `systemctl reboot` would start that kernel and skip the
- * firmware (in systemd 257, but not in 252).
+ * Unloads the kexec kernel, and succeeds even if none is loaded. If a kernel stayed loaded, a later `systemctl reboot` would boot it and
+ * skip the firmware (systemd 257 does this, and systemd 252 does not).
  */
 export const kexecUnloadCommand: ShellCommand = mutatingCommand(commandTimeoutsMs.loader, 'kexec', '--unload');

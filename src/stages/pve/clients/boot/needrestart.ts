@@ -4,8 +4,8 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/com
 import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../../../../clients/core/query.ts';
 
 /**
- * In batch mode needrestart restarts nothing. Its kernel status is ignored, because it does not know which kernel Proxmox VE will boot.
- * Source: needrestart's README.batch.md.
+ * Runs needrestart in batch mode, which only reports and never restarts anything. The kernel status in its output is ignored, because
+ * needrestart does not know which kernel Proxmox VE will boot. Source: needrestart's README.batch.md.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
@@ -19,7 +19,8 @@ export const needrestartQuery: Query<NeedrestartFacts> = textQuery(
     const [state] = getValues('UCSTA');
     return {
       services: [...new Set([...getValues('SVC'), ...getValues('CONT')])].sort(),
-      // The state 0 means "unknown or failed". The line is absent if needrestart skips the check, as it does in a VM.
+      // needrestart reports the microcode state 0 for "unknown or failed". It reports no state at all if it skips the check, as it does in
+      // a VM.
       microcode: state === '1' ? 'current' : state === '2' ? 'pending' : 'unknown',
     };
   },
@@ -37,7 +38,10 @@ export function isCoveredByNeedrestart(name: string): boolean {
   return coreLibraryPattern.test(name) || microcodePattern.test(name);
 }
 
-/** Returns whether all users of an updated library have restarted, or the CPU already runs the newest microcode. */
+/**
+ * Returns whether an update of the package is already in effect without a reboot. For a library, every service that uses it must have
+ * restarted. For microcode, the CPU must already run the newest version.
+ */
 export function isUpdateActiveWithoutReboot(name: string, { restarts }: HostFacts): boolean {
   if (restarts?.known !== true) return false;
   if (coreLibraryPattern.test(name)) return restarts.value.services.length === 0;

@@ -62,8 +62,9 @@ export const softRebootUnsafeUnitsQuery: Query<readonly string[]> = textQuery(
 );
 
 /**
- * Lists the block devices and whether each holds the root file system. lsblk is asked for all mount points, which it joins with an escaped
- * newline, because systemd's sandbox for the proxroll service mounts the root file system several times.
+ * Lists the block devices and whether each one holds the root file system. The query asks for all mount points of a device, because
+ * systemd's sandbox for the proxroll service mounts the root file system in several places. lsblk separates the mount points with an
+ * escaped newline.
  */
 export const blockDevicesQuery: Query<readonly BlockDevice[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'lsblk', '--raw', '--noheadings', '--output', 'NAME,TYPE,MOUNTPOINTS'),

@@ -1,4 +1,7 @@
-/** Computes bounds for a placement problem: the least memory to move, provable shortages, and the result of a greedy placement. */
+/**
+ * Computes reference values for the guest placement solver: the minimum amount of memory that must be migrated, memory shortages that make
+ * a solution impossible, and the result of a simple greedy placement.
+ */
 import { computeMinBytesMovedTwice } from './node-order.ts';
 import {
   getPlacementGuestBytes,
@@ -13,8 +16,10 @@ import {
 } from './problem.ts';
 
 /**
- * Returns a lower bound for the memory moved during the whole run. Guests that move back count twice. If guests do not move back, some
- * still count twice: those of the first node and those that do not fit on patched nodes must go to a node that is drained later.
+ * Returns a lower bound for the amount of guest memory that the whole run must migrate.
+ *
+ * If guests move back, each guest counts twice. If they do not, a guest still counts twice when it has to go to a node that is drained
+ * later. That applies to the guests of the first node and to guests that do not fit on the nodes that are already patched.
  */
 export function computeMinMovedBytes(problem: PlacementProblem): number {
   const leaving = problem.guests.filter(({ node }) => problem.turns.includes(node));
@@ -24,7 +29,7 @@ export function computeMinMovedBytes(problem: PlacementProblem): number {
   return once + managed + computeMinBytesMovedTwice(problem);
 }
 
-/** Describes a node that cannot be drained. */
+/** Describes a node that cannot be drained because the other nodes lack memory. */
 export interface MemoryShortage {
   readonly node: number;
   readonly missingBytes: number;
@@ -60,7 +65,7 @@ export function findMemoryShortage(problem: PlacementProblem): MemoryShortage | 
     for (const node of turns.filter((turn) => mask[turn] === true))
       consider({ node, among, missingBytes: requiredBytes - (capacityBytes - Math.max(0, nodes[node]?.capacityBytes ?? 0)) });
   }
-  // A single guest may be larger than every node that it is allowed on.
+  // Even if the total memory is enough, a single guest may be too large for every node that it may run on.
   for (const guest of guests) {
     if (!turns.includes(guest.node)) continue;
     const among = nodes.flatMap((_, node) => (node !== guest.node && guest.allowed[node] === true ? [node] : []));
@@ -74,7 +79,10 @@ function maskToKey(mask: readonly boolean[]): string {
   return mask.map(Number).join('');
 }
 
-/** Simulates a run without planning: each guest moves to the node with the most free memory, and moves back if guests return. */
+/**
+ * Simulates a run without the solver: each guest migrates to the node with the most free memory, and back again if guests are set to
+ * return.
+ */
 export function simulateGreedyMoves(
   problem: PlacementProblem,
   nodes: readonly number[],
@@ -119,7 +127,10 @@ export interface FailoverShortage {
   readonly missingBytes: number;
 }
 
-/** Returns, for each turn, the node whose failure would cause the largest shortage. Turns that tolerate any failure are omitted. */
+/**
+ * For each drained node, finds the second node whose failure at the same time would cause the largest memory shortage. A drained node is
+ * omitted if no such failure would cause a shortage.
+ */
 export function findFailoverShortages(problem: PlacementProblem, turns: readonly NodeDrainMoves[]): readonly FailoverShortage[] {
   const state = createPlacementState(problem);
   return turns.flatMap(({ node, out, back }) => {
@@ -146,7 +157,8 @@ function computeFailoverShortageBytes(
 ): number {
   const free = state.freeBytes.map((bytes, node) => (node === failed || node === away ? 0 : Math.max(0, bytes)));
   let missing = 0;
-  // First fit is used instead of best fit, because this runs for every pair of nodes.
+  // Each guest goes to the first node with enough memory. Searching for the best fit would be too slow, because this code runs for every
+  // pair of nodes.
   for (const guest of [...displaced].sort((a, b) => getPlacementGuestBytes(b, problem) - getPlacementGuestBytes(a, problem) || a - b)) {
     const { bytes, allowed } = problem.guests[guest] ?? { bytes: 0, allowed: [] };
     const to = free.findIndex((capacityBytes, node) => capacityBytes >= bytes && allowed[node] === true);

@@ -19,7 +19,7 @@ export type TargetNodeRanking = (node: number) => number;
  */
 export type PackingStrategy = 'even' | 'full';
 
-/** At most this many moves or swaps of other guests are tried to make room for one unplaced guest. */
+/** The maximum number of times that other guests are moved or swapped to make room for one guest that does not fit. */
 const maxShiftAttempts = 40;
 
 export class PlacementDraft {
@@ -115,7 +115,10 @@ export class PlacementDraft {
     this.#freeBytes[node] = (this.#freeBytes[node] ?? 0) - this.#getBytes(guest);
   }
 
-  /** For each unplaced guest, moves the cheapest other guest or swaps the cheapest pair to free up enough memory. */
+  /**
+   * Tries to make room for each guest that does not fit yet, by moving one other guest or swapping two. The change that migrates the least
+   * memory is chosen.
+   */
   freeUpMemory(): void {
     const left: number[] = [];
     for (const guest of this.unplaced) {
@@ -141,7 +144,7 @@ export class PlacementDraft {
     });
   }
 
-  /** Returns how much memory the best node lacks for the first unplaced guest. */
+  /** Returns how much more free memory the most suitable node would need in order to take the first guest that does not fit. */
   getMissingBytes(): number {
     const [guest] = this.unplaced;
     if (guest === undefined) return 0;
@@ -156,7 +159,8 @@ export class PlacementDraft {
   }
 
   /**
-   * Returns the HA manager's fixed target for a guest, or `undefined` if the guest is not an HA guest or the manager picks by free memory.
+   * Predicts the node to which the HA manager will move the guest, regardless of whether the guest fits there. Returns `undefined` if the
+   * guest is not an HA guest, or if the HA manager chooses targets by free memory.
    */
   findHaTarget(guest: number): number | undefined {
     if (this.#problem.guests[guest]?.mover !== 'manager' || this.#isHaMemoryAware()) return undefined;
@@ -170,14 +174,17 @@ export class PlacementDraft {
       .sort((a, b) => (sid(a) < sid(b) ? -1 : sid(a) > sid(b) ? 1 : a - b));
   }
 
-  /** The HA manager does not see the real free memory if it only counts services or if it counts the ZFS cache as used. */
+  /**
+   * Returns whether the HA manager chooses targets by their real free memory. It does not if its scheduler only counts services, or if it
+   * counts a ZFS cache as used memory.
+   */
   #isHaMemoryAware(): boolean {
     return this.#problem.services === undefined && this.#problem.reportedMemory === undefined;
   }
 
   /**
-   * Returns the HA manager's target for an affinity group, if the group fits there. Only a memory-aware manager falls back to another
-   * node.
+   * Returns the node to which the HA manager would move an affinity group, provided that the group fits there. Nodes other than the
+   * manager's first choice are only considered if the manager takes free memory into account.
    */
   #findFittingHaTarget(group: readonly number[]): number | undefined {
     const requiredBytes = group.reduce((sum, memberGuest) => sum + this.#getBytes(memberGuest), 0);
@@ -329,15 +336,15 @@ export class PlacementDraft {
         }
       }
     }
-    // A change that does not free enough memory must at least increase the largest free capacity.
+    // If even the best move or swap does not free enough memory, it is only applied if it increases the largest free capacity on any node.
     if (best === undefined || (!best.enough && best.gain <= -this.#getShortageBytes(unplacedGuest, only))) return false;
     for (const { guest, to } of best.moves) this.#move(guest, to);
     return true;
   }
 
   /**
-   * Returns whether a guest may move to `to` to make room for another. If guests move back afterwards, the way back must not lead from a
-   * patched node to an unpatched one with an older QEMU.
+   * Returns whether a guest may be migrated to node `to` in order to make room for another guest. If the guest has to migrate back later,
+   * that migration must not go from a patched node to an unpatched node with an older QEMU.
    */
   #canShift(guest: number, to: number): boolean {
     if (!canGuestMoveToNode(guest, to, this.#problem, this.#state)) return false;

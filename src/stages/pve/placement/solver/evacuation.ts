@@ -18,7 +18,7 @@ import {
 export interface UnplacedGuests {
   /** These guests do not fit anywhere when the node is drained. */
   readonly unplaced: readonly number[];
-  /** The best target for the first unplaced guest lacks this much memory. */
+  /** How much more free memory the most suitable node would need in order to take the first guest in `unplaced`. */
   readonly missingBytes: number;
   /** The HA manager would send the first unplaced guest to this node. */
   readonly sentTo?: number;
@@ -28,7 +28,10 @@ export type EvacuationResult =
   | { readonly kind: 'emptied'; readonly moves: readonly PlacementMove[] }
   | ({ readonly kind: 'stuck' } & UnplacedGuests);
 
-/** Counts down the search steps that remain for the whole plan, so that a crowded cluster does not cause a long search in every turn. */
+/**
+ * The number of search steps that remain for the whole plan. All nodes share this budget, so that a crowded cluster does not cause a long
+ * search for every node.
+ */
 export interface PlacementSearchBudget {
   steps: number;
 }
@@ -57,7 +60,8 @@ export function solveNodeEvacuation(
     const sequenced = draft.unplaced.length === 0 ? orderGuestMoves(draft.listMoves(), node, problem, state) : undefined;
     if (sequenced !== undefined) return { kind: 'emptied', moves: sequenced };
   }
-  // Repacking finds the cheapest solution but finishes in time only on small clusters, so large clusters try shifting first.
+  // Repacking finds the solution that migrates the least memory, but it is only fast enough on small clusters. Large clusters therefore
+  // first try moving or swapping single guests.
   const solvers =
     problem.guests.length <= maxGuestsToRepackFirst ? [solveByRepacking, solveByShifting] : [solveByShifting, solveByRepacking];
   for (const solve of solvers) {
@@ -84,13 +88,13 @@ function solveByShifting(
 
 /** This limits one search to a few tenths of a second of CPU time. */
 const maxStepsPerSearch = 1_500_000;
-/** This limits the assignments tried for one set of displaced guests. */
+/** The maximum number of guest-to-node assignments that are tried for each candidate set of guests to move out of the way. */
 const maxStepsPerChoice = 4_000;
 
 /**
- * Searches for the cheapest set of other guests to displace so that all guests fit.
+ * Searches for the set of guests on other nodes, with the least total memory, that must be moved so that all guests fit.
  *
- * @returns `undefined` if there is none or the search budget is used up.
+ * @returns `undefined` if there is no such set or the search budget is used up.
  */
 function solveByRepacking(
   node: number,
@@ -180,7 +184,7 @@ export function orderGuestMoves(
       detoured.add(detour.guest);
       applyMove(detour);
       pending = pending.map((move) => (move.guest === detour.guest ? { ...move, from: detour.to } : move));
-      // A guest whose detour leads through the drained node is now treated as one of that node's guests.
+      // A guest that was temporarily moved onto the node being drained is from now on treated like that node's own guests.
     } else if (drainMove !== undefined) {
       applyMove(drainMove);
       pending = pending.filter((move) => move !== drainMove);

@@ -1,4 +1,7 @@
-/** Searches all placements of a small cluster, cheapest first. This settles whether a solution exists when the heuristics find none. */
+/**
+ * Searches all possible guest placements of a small cluster, starting with those that migrate the least memory. When the heuristics find no
+ * solution, this search determines whether one exists.
+ */
 import { MinHeap } from './min-heap.ts';
 import {
   getPlacementGuestBytes,
@@ -74,8 +77,8 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
 }
 
 /**
- * Converts the search path into one turn per node. A move belongs to the next node that is patched; moves after the last node become that
- * node's return moves.
+ * Converts the solution's sequence of moves into a list of moves for each node. Each move is assigned to the node that is patched next.
+ * Moves that follow the last node become that node's return moves.
  */
 function reconstructTurns(end: SearchState): readonly NodeDrainMoves[] {
   const steps: (PlacementMove | number)[] = [];

@@ -1,18 +1,21 @@
 /**
- * Chooses the order of nodes when guests do not move back, so that most guests move only once, to a node that is already patched. The
- * calculation uses only memory totals. Whether the individual guests fit is checked when each turn is planned.
+ * Chooses the order in which nodes are patched when guests do not move back. The goal is that most guests migrate only once, to a node that
+ * is already patched. The calculation uses only memory totals; whether the individual guests fit is checked when each node's drain is
+ * planned.
  *
  * Draining a node uses up free memory on the patched nodes, and once that node is patched, its own capacity becomes available. Guests that
- * do not fit go to unpatched nodes and must move again. This is the classic problem of scheduling jobs that consume and return a resource.
- * Nodes that add more memory than their guests need come first, smallest need first. The rest follow, largest capacity first. No other
- * order has a lower peak of memory waiting on unpatched nodes.
+ * do not fit on patched nodes go to unpatched nodes and must migrate again. This is the classic problem of scheduling jobs that consume and
+ * then return a resource.
+ *
+ * Nodes whose capacity exceeds the memory of their guests come first, starting with the least guest memory. The other nodes follow,
+ * starting with the largest capacity. This order minimises the peak amount of guest memory that is parked on unpatched nodes.
  */
 import { createPlacementState, type PlacementProblem } from './problem.ts';
 
-/** At most this many orders are planned in detail. */
+/** The maximum number of candidate node orders for which all guest moves are planned. */
 const maxOrders = 24;
 
-/** Returns candidate orders for the turns, most promising first. The node that runs proxroll is always last. */
+/** Returns candidate orders in which to patch the nodes, most promising first. The node that runs proxroll is always last. */
 export function listCandidateNodeOrders(problem: PlacementProblem): readonly (readonly number[])[] {
   const totals = sumMemoryByNode(problem);
   const best = findBestOrder(problem, totals);
@@ -49,17 +52,20 @@ function listSimilarOrders(nodes: readonly number[]): readonly (readonly number[
   ];
 }
 
-/** Returns how much memory any solution must move twice when guests do not move back. */
+/**
+ * Returns the minimum amount of guest memory that has to be migrated twice in a run in which guests do not move back to their original
+ * nodes.
+ */
 export function computeMinBytesMovedTwice(problem: PlacementProblem): number {
   const totals = sumMemoryByNode(problem);
   return computeBytesMovedTwice(findBestOrder(problem, totals), totals);
 }
 
 interface MemoryTotals {
-  /** This is each node's capacity in bytes, minus the memory of the HA guests that will fail back to it. */
+  /** Each node's memory capacity in bytes, minus the memory of the HA guests that will fail back to it. */
   readonly capacity: readonly number[];
   readonly load: readonly number[];
-  /** This much memory is free on nodes that are not drained. Guests that move there do not have to move again. */
+  /** The total free memory on the nodes that the run does not drain. Guests that migrate there do not have to migrate again. */
   readonly undrainedFreeBytes: number;
 }
 
@@ -88,7 +94,10 @@ function findBestOrder({ turns, last }: PlacementProblem, { load, capacity }: Me
   return [...gaining, ...losing, ...turns.filter((node) => node === last)];
 }
 
-/** Returns the peak amount of already migrated memory on nodes that have yet to be drained. */
+/**
+ * Returns how much guest memory has to be migrated twice with this node order. That is the peak amount of memory that has been moved onto
+ * nodes that still have to be drained.
+ */
 function computeBytesMovedTwice(order: readonly number[], { load, capacity, undrainedFreeBytes }: MemoryTotals): number {
   let peakBytes = 0;
   let free = undrainedFreeBytes;

@@ -13,7 +13,9 @@ export interface PlacementGuest {
   readonly vmid: number;
   readonly bytes: number;
   readonly node: number;
-  /** For each node index, this says whether the guest may move there. Its own node is included if it may move back. */
+  /**
+   * Whether the guest may migrate to each node, by node index. The entry for the guest's own node is true if the guest may move back there.
+   */
   readonly allowed: readonly boolean[];
   /** Who picks the target: proxroll (`us`) or the HA manager, which also moves its guests back when their node returns. */
   readonly mover: 'us' | 'manager';
@@ -21,7 +23,9 @@ export interface PlacementGuest {
   readonly managed?: { readonly sid: string; readonly priorities: readonly (number | undefined)[] };
   /** If true, the HA manager does not move the guest back when its node returns. */
   readonly noFailback?: boolean;
-  /** If true, the guest is never displaced to free up memory, because moving it costs more than copying its memory. */
+  /**
+   * If true, the guest is never migrated just to make room for other guests, because its migration costs more than a copy of its memory.
+   */
   readonly neverDisplaced?: boolean;
 }
 
@@ -61,18 +65,24 @@ export interface PlacementMove {
   readonly to: number;
 }
 
-/** In one turn, a node is drained, patched and refilled. The moves are ordered so that each one fits when it is made. */
+/**
+ * The guest migrations for patching one node: off the node before, and back afterwards. They are ordered so that each guest fits on its
+ * target at the time it migrates.
+ */
 export interface NodeDrainMoves {
   readonly node: number;
   readonly out: readonly PlacementMove[];
   readonly back: readonly PlacementMove[];
 }
 
-/** The state is mutated in place, because a search visits a very large number of states. */
+/**
+ * The solver's working state: where each guest is and how much memory is free. It is mutated in place, because copying it for each of the
+ * many search steps would be too slow.
+ */
 export interface PlacementState {
   readonly nodeByGuest: number[];
   readonly freeBytes: number[];
-  /** A node is settled if it has been patched or is not part of the run. Guests on it do not have to move again. */
+  /** For each node, whether it is already patched or is not part of the run. Guests on such a node do not have to migrate again. */
   readonly settled: boolean[];
   readonly patched: boolean[];
 }
@@ -106,7 +116,10 @@ export function canGuestMoveToNode(guest: number, to: number, problem: Placement
   return !problem.oneWay || state.patched[state.nodeByGuest[guest] ?? 0] !== true || state.patched[to] === true;
 }
 
-/** The HA manager moves its guests back even if the other guests stay on their new nodes. */
+/**
+ * Returns whether the HA manager moves this guest back to its node after maintenance. It does so even if non-HA guests are set to stay on
+ * their new nodes.
+ */
 export function isMovedBackByHa(guest: number, problem: PlacementProblem): boolean {
   const { mover, noFailback } = problem.guests[guest] ?? { mover: 'us' };
   return mover === 'manager' && noFailback !== true;
@@ -125,7 +138,10 @@ export function sumMovedBytes(moves: readonly PlacementMove[], problem: Placemen
   return moves.reduce((sum, { guest }) => sum + getPlacementGuestBytes(guest, problem), 0);
 }
 
-/** The reversed moves always fit, because each original move freed the memory that its reverse needs. */
+/**
+ * Returns the moves that undo the given moves, in reverse order. They always fit, because each original move freed the memory that undoing
+ * it needs.
+ */
 export function reverseMoves(moves: readonly PlacementMove[]): readonly PlacementMove[] {
   return moves.map(({ guest, from, to }) => ({ guest, from: to, to: from })).reverse();
 }

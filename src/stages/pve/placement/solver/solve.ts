@@ -21,7 +21,7 @@ import {
 
 export type PlacementSolution =
   | { readonly kind: 'planned'; readonly turns: readonly NodeDrainMoves[]; readonly movedBytes: number; readonly boundBytes: number }
-  /** It is proven that no solution exists. */
+  /** The solver has proved that no placement exists. */
   | ({ readonly kind: 'impossible' } & MemoryShortage)
   /** The heuristics found no solution, and the problem is too large for an exhaustive search. */
   | ({ readonly kind: 'not-found'; readonly node: number } & UnplacedGuests);
@@ -50,7 +50,7 @@ type HeuristicResult =
   | { readonly kind: 'planned'; readonly turns: readonly NodeDrainMoves[]; readonly movedBytes: number }
   | ({ readonly kind: 'stuck'; readonly node: number; readonly done: number } & UnplacedGuests);
 
-/** After each turn, the node's guests move back, and so do the guests that were displaced for them. */
+/** Plans a run in which guests move back after each node is patched. Guests that were moved to make room for them move back too. */
 function solveWithReturn(problem: PlacementProblem): HeuristicResult {
   const state = createPlacementState(problem);
   const budget = createPlacementSearchBudget();
@@ -105,13 +105,19 @@ function solveInOrder(
   return { kind: 'planned', turns, movedBytes: sumTurnBytes(turns, problem) };
 }
 
-/** Patched nodes rank first. They are followed by the nodes that are drained last, because the most memory will be free by then. */
+/**
+ * Ranks the nodes as migration targets. Patched nodes rank first. Unpatched nodes rank higher the later they are drained, because more
+ * memory will be free by the time their guests have to migrate again.
+ */
 function rankTargets(index: number, order: readonly number[], state: PlacementState): TargetNodeRanking {
   const positions = new Map(order.map((node, position) => [node, position]));
   return (node) => (state.settled[node] === true ? 0 : 1 + order.length - Math.max(index, positions.get(node) ?? index));
 }
 
-/** Plans the moves back to `node` that the HA manager makes even when other guests stay. Returns `undefined` if they do not fit. */
+/**
+ * Plans the HA manager's failback of HA guests to `node`, which happens even if other guests stay on their new nodes. Returns `undefined`
+ * if the HA guests do not fit.
+ */
 function planHaFailback(
   node: number,
   out: readonly PlacementMove[],
