@@ -13,9 +13,9 @@ import { getEffectiveMachineConfig, getMachineHost, getMachineId } from '../os-p
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 
 export interface ExporterHost {
-  /** Reports show the machine under this title. */
+  /** The name under which reports show the machine. */
   readonly title: string;
-  /** Other machines may refer to it by this hostname. */
+  /** The hostname by which other machines may refer to this machine. */
   readonly name: string;
   readonly host: Host;
   readonly guest?: NonNullable<MachineStep['guest']>;
@@ -70,7 +70,7 @@ function resolveExporterHost(
   return { title: reference, ...explainUnknownHost(reference, config, cluster) };
 }
 
-/** A node in `excluded_nodes` gets no exporter either. */
+/** Resolves a cluster node as the host of an exporter. A node listed in `excluded_nodes` is skipped, just as it is for patching. */
 function resolveNode(
   { name, address, host }: ClusterInventory['nodes'][number],
   { excluded_nodes, hold_paths }: Config,

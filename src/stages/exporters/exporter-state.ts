@@ -29,8 +29,8 @@ import type { SkipReason } from '../../model/plan/plan.ts';
 export interface ExporterSetup {
   readonly package: ExporterPackageState;
   /**
-   * The contents of the exporter's file in `/etc/default` (`defaults`) and of proxroll's systemd drop-in (`patience`). Each is `undefined`
-   * if the file does not exist.
+   * `defaults` holds the content of the exporter's file in `/etc/default`. `patience` holds the content of the systemd drop-in with which
+   * proxroll delays the service's restarts. Each is `undefined` if its file does not exist.
    */
   readonly defaults?: string;
   readonly patience?: string;
@@ -72,7 +72,9 @@ export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporte
 }
 
 /**
- * @param knownSetup Saves a query if the caller has just read the setup.
+ * Reads an exporter's installation and checks whether the exporter serves metrics.
+ *
+ * @param knownSetup The installation state, if the caller has just read it. Passing it avoids reading it again.
  * @throws ShellError
  */
 export async function readExporterState(
@@ -93,8 +95,8 @@ export async function readExporterState(
 }
 
 /**
- * Returns where the exporter should listen. Without `listen` in the configuration, it keeps its current setting. An empty address means all
- * interfaces.
+ * Returns the address and port on which the exporter should listen. If the proxroll configuration has no `listen` setting, the exporter
+ * keeps its current address. An empty address means all interfaces.
  */
 export function getExporterListenAddress(
   kind: ExporterName,
@@ -125,7 +127,7 @@ export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: Exp
   if (wanted === defaults) return {};
   const { address } = getExporterListenAddress(kind, flags, state);
   const bindsToLateAddress = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
-  // The defaults file is written last, so its content proves that the drop-in is in place too.
+  // The defaults file is written after the systemd drop-in. An up-to-date defaults file therefore proves that both files were written.
   return {
     ...(bindsToLateAddress && state.patience === undefined ? { [getExporterRestartDropInPath(kind)]: exporterRestartDropInContent } : {}),
     [getExporterDefaultsPath(kind)]: wanted,
@@ -179,7 +181,8 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
   const isName = wanted.address !== '' && isIP(wanted.address) === 0;
   if (!ownSockets.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
     return `the exporter is not listening on ${where}`;
-  // An exporter with its own authentication or TLS rejects our plain request, which still shows that it is running.
+  // An exporter that is configured with authentication or TLS rejects our plain HTTP request. That rejection still proves that the exporter
+  // is running.
   if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
   if (answer.status === 0) return `the exporter does not respond on ${where}`;
   if (answer.status !== 200) return `the exporter returns HTTP ${answer.status} on ${where}`;
@@ -190,9 +193,9 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
 const defaultTextfileFolder = '/var/lib/prometheus/node-exporter';
 
 /**
- * Returns the flags that the exporter should run with, or why the configured ones are impossible.
+ * Returns the flags that the exporter should run with, or the reason why the configured settings cannot work on this machine.
  *
- * @param isLocalNode Whether proxroll runs on that machine and writes its own metrics there.
+ * @param isLocalNode True if the exporter's machine is the node on which proxroll runs and writes its own metrics.
  */
 export function getDesiredExporterFlags(
   kind: ExporterName,

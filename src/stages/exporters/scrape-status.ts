@@ -20,7 +20,11 @@ export interface ExporterEndpoint {
   readonly isOnPrometheusHost: boolean;
 }
 
-/** @param server The URL of Prometheus, as seen from `ownNode`. */
+/**
+ * Returns the hostname, addresses and port by which Prometheus may know this exporter.
+ *
+ * @param server The URL of Prometheus, as seen from the node that runs proxroll (`ownNode`).
+ */
 export function getExporterEndpoint(
   { kind, name, flags, on }: ExporterRef,
   setup: ExporterSetup,
@@ -40,7 +44,10 @@ export function getExporterEndpoint(
   };
 }
 
-/** Returns the targets that have the exporter's port and either an address or the hostname of its machine. */
+/**
+ * Returns the Prometheus targets that belong to this exporter. A target matches if it has the exporter's port and names the exporter's
+ * machine by address or hostname.
+ */
 export function findTargetsOfExporter(
   { name, addresses, port, isOnPrometheusHost: isBeside }: ExporterEndpoint,
   targets: readonly PrometheusTarget[],
@@ -57,7 +64,7 @@ export function matchesHostname(host: string, name: string): boolean {
   return isIP(host) === 0 && (host === name || host.startsWith(`${name}.`));
 }
 
-/** Returns `undefined` if at least one of the exporter's targets is up. */
+/** Explains why Prometheus is not scraping the exporter, or returns `undefined` if at least one of the exporter's targets is up. */
 export function findScrapeProblem(endpoint: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
   const ownTargets = findTargetsOfExporter(endpoint, targets);
   if (ownTargets.some(({ health }) => health === 'up')) return undefined;

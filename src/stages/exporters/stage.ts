@@ -1,6 +1,6 @@
 /**
- * This stage installs, configures and verifies Prometheus exporters after all other stages. It does not update them, because that happens
- * when their machines are patched.
+ * This stage installs, configures and verifies Prometheus exporters, and runs after all other stages. Installed exporters are not upgraded
+ * here, because their packages are upgraded when their machines are patched.
  */
 import { applianceMarkerFilesQuery, detectAppliance, osReleaseQuery } from '../../clients/linux/os-facts.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
@@ -47,7 +47,10 @@ const steps = {
 };
 
 interface DiscoveredExporter {
-  /** A title such as `node exporter on pve1`. It differs from the machine's title, because the same run may also patch that machine. */
+  /**
+   * The exporter's title in reports, such as `node exporter on pve1`. The machine's own title cannot be used, because the same run may also
+   * patch that machine.
+   */
   readonly title: string;
   readonly wave: number;
   readonly found: SkipReason | { readonly exporterHost: ExporterHost; readonly id: ExporterRef; readonly state: ExporterState };
@@ -116,7 +119,7 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
   return 'why' in found;
 }
 
-/** Returns a problem that only the administrator can fix. */
+/** Looks for a problem that prevents setting up the exporter and that only the administrator can fix, such as a masked service. */
 function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (state.service.starts === 'masked')
@@ -130,7 +133,7 @@ function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefi
       };
 }
 
-/** Returns an empty list if the exporter needs no change. */
+/** Describes the changes that the exporter needs. The list is empty if the exporter is already set up correctly. */
 function listPlannedChanges(id: ExporterRef, state: ExporterState): readonly string[] {
   const { kind, flags } = id;
   const where = `on ${formatExporterListenAddress(kind, flags, state)}`;
@@ -159,7 +162,8 @@ function planExporter(
   return {
     stage: name,
     node: title,
-    // Each kind of exporter has its own wave, so that a machine never runs two installations at once.
+    // Machines in the same wave may be handled in parallel. Each kind of exporter gets a separate wave, so that a machine never runs two
+    // installations at once.
     wave,
     steps: [
       ...(isNew ? [step('refresh', 'refreshing the package lists'), step('install', 'the exporter is not installed yet')] : []),

@@ -1,4 +1,7 @@
-/** Selects the guests to patch. The configuration names a guest either by tag, or by VMID and name, which must both match. */
+/**
+ * Selects the guests to patch. The configuration selects a guest either by a tag or by its VMID and name. In the second case, both the VMID
+ * and the name must match.
+ */
 import {
   findGuestConfigByVmid,
   findMachineConfigByVmid,
@@ -29,7 +32,7 @@ export function selectGuestsToPatch(
   const skipped: SkippedMachine[] = [];
   for (const guest of all) {
     const settings = findGuestPatchConfig(config, guest);
-    // A guest that is listed under `machines` is patched by that stage instead.
+    // A guest that is listed under `machines` in the configuration is left to the `machines` stage.
     if (settings === undefined || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
     const reason =
       getGuestSkipReason(settings.name, guest, wanted.never_patch_tags, 'guests.patch') ?? getNodeHoldSkipReason(guest, cluster);
@@ -50,7 +53,11 @@ export function selectGuestsToPatch(
 
 const fixAndCheck = 'fix that, then: proxroll check';
 
-/** @param configKey The configuration key that names the guest, for use in messages. */
+/**
+ * Returns the reason why a configured guest must be skipped, or `undefined` if it may be patched.
+ *
+ * @param configKey The configuration key that lists the guest. It is quoted in messages.
+ */
 export function getGuestSkipReason(
   name: string,
   guest: GuestFacts,
@@ -69,7 +76,7 @@ export function getGuestSkipReason(
   return getNotRunningSkipReason(guest);
 }
 
-/** A hold on a node also protects its guests from being restarted. */
+/** Returns a reason to skip the guest if its node is on hold, because a hold also protects the node's guests from being restarted. */
 export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pick<ClusterState, 'nodes'>): SkipReason | undefined {
   const host = nodes.find((node) => node.name === name)?.host;
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
@@ -78,7 +85,7 @@ export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pic
     : { why: `its node ${name} is on hold because ${hold.path} exists`, lift: formatUnholdHint(name, hold.path) };
 }
 
-/** Returns `undefined` if the guest is running. */
+/** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>): SkipReason | undefined {
   if (!status.known) return { why: `cannot tell whether the guest is running: ${status.why}`, lift: fixAndCheck };
   if (status.value.kind === 'running') return undefined;

@@ -1,4 +1,4 @@
-/** This stage installs updates inside guests and has their nodes restart them. */
+/** This stage installs updates inside guests. A guest that needs a restart is restarted from its Proxmox node. */
 import type { MachineStage } from '../../engine/runtime.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';

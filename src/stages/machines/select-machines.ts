@@ -1,4 +1,4 @@
-/** Splits the entries under `machines` into those to inspect and those that must be skipped without contacting them. */
+/** Selects which entries of the `machines` configuration section are inspected, and which are skipped without being contacted. */
 import { listConfiguredMachines } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';

@@ -23,7 +23,10 @@ async function readServedStorages(step: MachineStep, context: RunContext): Promi
   return listServedStorages({ name, addresses: ownAddresses, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
 }
 
-/** Returns one entry for each storage and node, such as `files on pve2`, or `undefined` if the machine serves no storage. */
+/**
+ * Lists the active Proxmox storages that this machine serves, with one entry per storage and node, such as `files on pve2`. Returns
+ * `undefined` if the machine serves no storage.
+ */
 export async function readActiveStoragesServedByMachine(
   step: MachineStep,
   context: RunContext,
@@ -41,8 +44,8 @@ export interface GuestBackupActivity {
 }
 
 /**
- * Lists the running and scheduled guest backups that write to this machine. A running backup task does not name its storage, so all of them
- * count if the machine serves any backup storage.
+ * Lists the running and scheduled guest backups that write to this machine. Proxmox does not report which storage a running backup writes
+ * to, so every running backup is included if the machine serves any backup storage.
  *
  * @throws UnreadableStateError, ShellError
  */

@@ -1,4 +1,4 @@
-/** Adds checks for backup and file servers to the before-and-after comparison that every machine gets. */
+/** Every machine's health is compared before and after patching. This file adds the checks that are specific to backup and file servers. */
 import {
   btrfsMountsQuery,
   btrfsDeviceErrorsQuery,
@@ -38,7 +38,7 @@ export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
   },
 };
 
-/** Lists that could not be read are left out. */
+/** Keeps the lists that were read successfully and drops the results of failed queries. */
 function keepKnownLists(results: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
   return Object.fromEntries(Object.entries(results).flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));
 }

@@ -1,4 +1,7 @@
-/** A driver reads who is using a backup server or file server, and takes its services offline for patching. */
+/**
+ * Defines one driver for backup servers and one for file servers. A driver reports who is using the server, and takes the server's services
+ * offline for patching.
+ */
 import { mutatingCommand, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 import { backupServerTasksQuery } from '../../clients/proxmox/backup-server.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
@@ -27,7 +30,8 @@ export interface StorageServerDriver {
   /** Lists the jobs that the server will start on its own schedule. */
   listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledServerJob[]>;
   /**
-   * Sorts the server's datastores, or its Samba unit, into online and offline.
+   * Reports which of the server's services are online and which are offline. The services are the datastores of a backup server, or the
+   * Samba unit of a file server.
    *
    * @param takenOffline The services that this run has taken offline.
    */
@@ -42,14 +46,14 @@ export interface StorageServerDriver {
 
 export interface StorageServerActivity {
   readonly activities: readonly {
-    /** The text reads like `backup of tank:vm/105 by pve@pbs, for 3 min`. */
+    /** A description of the activity, such as `backup of tank:vm/105 by pve@pbs, for 3 min`. */
     readonly text: string;
     /** The client's address, if it is known. */
     readonly from?: string;
   }[];
   /** The total bytes written over NFS. A client is writing only if this number grows between two checks. */
   readonly written?: number;
-  /** These addresses are connected over NFS. */
+  /** The addresses of the clients that are connected over NFS. */
   readonly clients?: readonly string[];
 }
 
@@ -70,7 +74,8 @@ const backupServerDriver: StorageServerDriver = {
       const count = unwrapOrThrow(active);
       return count === 0 ? [] : [`${pluralize(count, 'client')} using datastore ${names[index] ?? ''}`];
     });
-    // Tasks also count as active operations, so clients are listed only if there is no task.
+    // PBS also counts each task as an active operation on its datastore. To avoid listing the same work twice, the active operations are
+    // listed only if no task is running.
     return { activities: (tasks.length > 0 ? tasks : clients).map((text) => ({ text })) };
   },
   // Older releases cannot list every kind of job, so failed queries are ignored.

@@ -59,7 +59,10 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
 /** These are the ports of SMB and NFS. */
 const fileServerPortPattern = /:(445|2049)$/;
 
-/** If a guest's policy allows shutting it down for a node reboot, it may also be shut down for the machine that stores its disks. */
+/**
+ * Returns whether all of these guests may be shut down while the machine that stores their disks is patched. That is allowed for a guest
+ * outside HA whose policy already permits a shutdown when its node reboots.
+ */
 function mayShutDownGuests(guests: readonly GuestFacts[], config: Config): boolean {
   return guests.every((guest) => guest.ha === undefined && /^(shutdown|restart)$/.test(getGuestPolicy(guest, config)));
 }

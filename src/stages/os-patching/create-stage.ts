@@ -30,7 +30,11 @@ interface InspectedMachine {
 
 export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'patchable' }>;
 
-/** @param stop Pass a signal to wait for machines that are still booting. Aborting the signal ends the wait. */
+/**
+ * Inspects each machine's operating system and pending updates.
+ *
+ * @param stop If this signal is given, the function waits for machines that are still booting, until the signal is aborted.
+ */
 function inspectMachines(
   machines: readonly MachineToPatch[],
   cluster: ClusterState,
@@ -53,7 +57,7 @@ export async function inspectMachineOrSkip(
   return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
 }
 
-/** Splits the configured machines into those to inspect and those that are skipped without being contacted. */
+/** The configured machines, divided into those to inspect (`machines`) and those that are skipped without being contacted (`left`). */
 export interface MachinePatchSelection {
   readonly machines: readonly MachineToPatch[];
   readonly left: readonly SkippedMachine[];
@@ -141,7 +145,10 @@ function skipGuestsWithoutBackup({ machines, left }: MachinePatchSelection, conf
 interface StageSpecifics {
   readonly wave: number | undefined;
   readonly steps?: ExtraMachineSteps;
-  /** Whether guests that have disks on this machine may be shut down while it is patched. It is missing if the stage never does that. */
+  /**
+   * Whether guests that have disks on this machine may be shut down while the machine is patched. The field is absent for a stage that
+   * never shuts such guests down.
+   */
   readonly stopsGuests?: boolean;
 }
 
@@ -223,8 +230,9 @@ async function planStage(
 }
 
 /**
- * Explains why a machine is skipped when another machine reports the same storage server address. If this machine is the real server,
- * restarting it cuts guests off from their disks. If it is not, those guests would be shut down for nothing.
+ * Builds the reason for skipping a machine when it and another machine both report the address of a storage server. Neither guess is safe:
+ * if this machine is the real server, restarting it cuts guests off from their disks, and if it is not, shutting those guests down is
+ * needless.
  */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
@@ -233,7 +241,10 @@ function explainDisputedAddress(address: string, by: string, guests: readonly st
   };
 }
 
-/** Returns why a machine cannot be patched while these guests have their disks on it, or `undefined` if they can be shut down for it. */
+/**
+ * Returns the reason why a machine that stores the disks of these guests cannot be patched. Returns `undefined` if the guests can be shut
+ * down while the machine is patched.
+ */
 function findHostedDisksObstacle(
   guests: readonly GuestFacts[],
   { stopsGuests }: StageSpecifics,

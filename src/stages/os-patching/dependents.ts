@@ -1,4 +1,4 @@
-/** Works out from their settings which guests and services depend on a machine. Nothing here does I/O. */
+/** Determines from configuration data which guests and services depend on a machine. This file performs no I/O. */
 import { listSshMachines, getMachineSshTarget, type MachineId } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import {
@@ -15,20 +15,23 @@ export interface MachineNetworkIdentity extends MachineIdentity {
 }
 
 export interface MachineDependents {
-  /** Why other machines depend on this one, such as `it is a DNS server`. Such a machine is patched on its own and before the others. */
+  /**
+   * The reasons why other machines depend on this machine, such as `it is a DNS server`. If there is any reason, this machine is patched
+   * first and not in parallel with others.
+   */
   readonly sharedServices: readonly string[];
-  /** These running guests have disks on the machine. */
+  /** The running guests that have disks on the machine. */
   readonly guestsWithDisks: readonly GuestFacts[];
 }
 
 /** The addresses that a machine reports, split into those that only it reports (`own`) and those that may belong to another machine. */
 export interface MachineAddressOwnership {
   readonly own: readonly string[];
-  /** Another machine reports these addresses too. */
+  /** The addresses that another machine also reports, each with the name of that machine. */
   readonly disputed: readonly { readonly address: string; readonly by: string }[];
 }
 
-/** Drops the claimed addresses that the configuration assigns to other machines. */
+/** Filters the addresses that a machine reports as its own, removing those that the configuration assigns to other machines. */
 export function excludeOtherMachinesAddresses(
   claimed: readonly string[],
   machine: MachineId,
@@ -50,7 +53,11 @@ export function splitOwnAndDisputedAddresses(
   return { own: machine.addresses.filter((candidate) => !disputed.some(({ address }) => address === candidate)), disputed };
 }
 
-/** @param proxies The apt proxy URLs that the machines are configured with. */
+/**
+ * Finds the guests and shared services that depend on a machine.
+ *
+ * @param proxies The apt proxy URLs that the inspected machines use.
+ */
 export function findMachineDependents(
   machine: MachineNetworkIdentity,
   cluster: StorageTopology,

@@ -20,7 +20,10 @@ export const noSystemdFix = 'if it is an application container, recreate it from
 
 export const useSshFix = 'add an SSH login for it to the configuration: ssh: USER@ADDRESS';
 
-/** SELinux lets the guest agent run neither dnf nor rpm. Source: the domain `virt_qemu_ga_t` in virt.te of fedora-selinux. */
+/**
+ * Detects that SELinux has denied a command run through the guest agent. The policy does not allow the agent to run dnf or rpm. Source: the
+ * domain `virt_qemu_ga_t` in virt.te of fedora-selinux.
+ */
 export function isBlockedBySelinux({ through, ssh }: Host, why: string): boolean {
   return through?.kind === 'qemu' && ssh === undefined && /permission denied/i.test(why);
 }

@@ -65,25 +65,25 @@ import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribu
 import { suggestGuestAccessFix, noSystemdFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
 
 export type MachineInspection =
-  /** The machine can be patched. `restart` lists why a restart is already due. */
+  /** The machine can be patched. The `restart` field lists the reasons why the machine already needs a restart. */
   | {
       readonly kind: 'patchable';
       readonly system: OsRelease;
       readonly tool: 'apt' | NonAptDistribution['tool'];
       readonly pending: PackageSet;
       readonly restart: readonly string[];
-      /** These installed packages contain a kernel. */
+      /** The installed packages that contain a kernel. */
       readonly kernels: readonly string[];
       readonly identity: MachineNetworkIdentity;
-      /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
+      /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
       /** The proxy URL that apt uses, or empty if there is none. */
       readonly proxy: string;
       readonly lacksAgent: boolean;
-      /** unattended-upgrades also installs packages on this machine. */
+      /** True if unattended-upgrades also installs packages on this machine. */
       readonly isUnattended: boolean;
     }
-  /** The machine is skipped. `system` is set if it was reachable, and `due` if its pending updates could be counted. */
+  /** The machine is skipped. `system` is set if the machine was reachable, and `due` is set if its pending updates could be counted. */
   | { readonly kind: 'skipped'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
 
 export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
@@ -100,7 +100,11 @@ const agentBootGraceS = 180;
 
 const quickDisconnectMs = 10_000;
 
-/** @param stop Pass a signal to wait for the guest agent of a VM that is still booting. Aborting the signal ends the wait. */
+/**
+ * Connects to a machine and determines whether it can be patched.
+ *
+ * @param stop If this signal is given, the function waits for the guest agent of a VM that is still booting, until the signal is aborted.
+ */
 export async function inspectMachine(
   machine: MachineToPatch,
   cluster: ClusterState,
@@ -116,7 +120,7 @@ export async function inspectMachine(
       return await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) });
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
-      // A connection that dropped quickly is retried once. One that hung is not, because it would only hang again.
+      // A connection that dropped quickly is retried once. A connection that hung is not retried, because it would only hang again.
       if (tries === 1 && error.kind === 'no-answer' && ports.clock.elapsed() - beganMs < quickDisconnectMs) continue;
       if (stop?.aborted !== false || !(await isBooting(error, host, ports)))
         return skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
@@ -162,8 +166,8 @@ async function inspectReachableMachine(
   );
   const fullDisk = findFullFileSystem(facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []), config.limits);
   if (!facts.known && fullDisk !== undefined) return { kind: 'skipped', system, reason: fullDisk };
-  // Another process that is installing packages is normally no reason to skip the machine, because patching waits for that process. While
-  // it runs, however, apt may report conflicts, which makes planning impossible.
+  // A machine on which another process is installing packages is normally not skipped, because patching waits for that process. However,
+  // apt may report conflicts during that installation, and then no plan can be made.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
   if (!facts.known && isBusy)
     return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait for that to finish, then: proxroll run', system);
@@ -172,8 +176,8 @@ async function inspectReachableMachine(
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
   const { pending, kernels } = facts.value;
   const restart = listDueRestartReasons(facts.value, guest?.kind);
-  // A release upgrade is detected from all available updates, not only the selected ones. With `upgrade: security`, the selection may
-  // contain packages of the next release but not the package that reveals the release version.
+  // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
+  // security`, the selection may include packages from the next release without including the package that carries the release number.
   const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
@@ -198,7 +202,10 @@ async function inspectReachableMachine(
   };
 }
 
-/** Returns whether proxroll should set up the guest agent. It does so only in VMs that have an `ssh` login under `guests.patch`. */
+/**
+ * Returns whether proxroll should set up the QEMU guest agent in this guest. The agent is set up only in VMs whose entry under
+ * `guests.patch` has an `ssh` login.
+ */
 async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShell, config: Config): Promise<boolean> {
   if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
   return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(hostShell, guestAgentInstalledQuery), true);
@@ -216,7 +223,7 @@ interface SkipFacts {
   readonly nowMs: number;
 }
 
-/** Returns `undefined` if the machine may be patched. */
+/** Returns the reason why the machine must be skipped, or `undefined` if it may be patched. */
 function findSkipReason(
   { pending, offered, audit, hold, kernels, fileSystems, nowMs }: SkipFacts,
   { allow_removals, limits }: Config,
@@ -251,7 +258,7 @@ function describeRunningInstall(audit: string): string {
   return `another process is installing packages${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
 }
 
-/** Returns a skip reason if the machine is a different appliance than the configuration says. */
+/** Returns a reason to skip the machine if the detected product, such as OpenMediaVault, differs from the product in the configuration. */
 function findApplianceMismatch(wanted: Appliance | undefined, detected: string | undefined): SkipReason | undefined {
   if (wanted?.name === detected) return undefined;
   if (wanted !== undefined)

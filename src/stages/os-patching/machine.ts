@@ -15,9 +15,9 @@ import type { Host } from '../../ports/shell.ts';
 import { getGuestHost } from '../../engine/machines/guest-host.ts';
 
 export interface MachineToPatch {
-  /** Steps and reports show the machine under this title. */
+  /** The name under which steps and reports show the machine. */
   readonly title: string;
-  /** Other machines may refer to it by this hostname. */
+  /** The hostname by which other machines may refer to this machine. */
   readonly name: string;
   readonly settings: MachineSettings;
   readonly guest?: GuestFacts;
@@ -30,7 +30,7 @@ export interface Appliance {
   readonly name: string;
 }
 
-/** The keys are the values of `kind` in the configuration. */
+/** Maps the `kind` setting of a configured machine to the product that the machine is expected to run. */
 export const appliancesByKind: Readonly<Partial<Record<MachineConfig['kind'], Appliance>>> = {
   pbs: { name: 'Proxmox Backup Server' },
   omv: { name: 'OpenMediaVault' },

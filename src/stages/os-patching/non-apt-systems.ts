@@ -29,7 +29,7 @@ import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJob
 
 /** Runs a long command so that it survives a lost connection: as a systemd unit, or as a detached process if there is no systemd. */
 export interface BackgroundJobRunner {
-  /** Does nothing if the job is already running. */
+  /** Starts the job, unless it is already running. */
   start(hostShell: HostShell, name: string, argv: Argv): Promise<void>;
   state(hostShell: HostShell, name: string): Promise<SystemdJobState>;
   /** Removes what is left of a finished job. */
@@ -75,9 +75,9 @@ export interface NonAptDistribution {
 
 export interface NonAptPackageState {
   readonly pending: QueryResult<PackageSet>;
-  /** These packages were installed since the last boot. */
+  /** The packages that were installed since the last boot. */
   readonly changed: QueryResult<readonly string[]>;
-  /** These packages contain the running kernel. */
+  /** The packages that contain the running kernel. */
   readonly kernels: QueryResult<readonly string[]>;
   readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
 }

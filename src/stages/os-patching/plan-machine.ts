@@ -1,4 +1,7 @@
-/** Plans the turn of a guest or another machine: its packages, a restart if one is needed, and the verification. Nothing here does I/O. */
+/**
+ * Plans the steps for patching a guest or another machine: upgrading its packages, restarting it if necessary, and verifying the result.
+ * This file performs no I/O.
+ */
 import { packageNeedsReboot } from '../../clients/apt/dpkg.ts';
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
@@ -10,8 +13,8 @@ import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
 
 /**
- * These packages need a restart on systems without dpkg. Source: needs_restarting.py in dnf-plugins-core, plus Alpine's kernels and C
- * library.
+ * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
+ * dnf-plugins-core, extended with Alpine's kernels and C library.
  */
 const nonDpkgRestartPattern =
   /^(kernel(-core|-rt)?|glibc|linux-firmware|systemd|dbus(-broker|-daemon)?|microcode_ctl|musl|openrc|linux-(lts|virt|stable|rpi))$/;
@@ -22,7 +25,9 @@ export function isKernelImagePackage(name: string, kernels: readonly string[]): 
   return kernels.includes(name) || kernelImagePattern.test(name);
 }
 
-/** A container uses the kernel of its node, so these packages never make it restart. */
+/**
+ * Matches kernel-related packages. Upgrading them never requires restarting a container, because a container uses the kernel of its node.
+ */
 const hostKernelPattern = /^linux-image-|firmware|microcode|zfs|^kernel|^linux-|^(proxmox|pve)-kernel/;
 
 /** @param kernels The installed packages that are known to contain a kernel. */
@@ -40,9 +45,9 @@ export function filterPackagesNeedingRestart(
 
 /** Facts about a machine's installed packages that show whether it needs a restart. */
 export interface PackageRestartFacts {
-  /** These packages created `/run/reboot-required`. */
+  /** The packages that requested a reboot by creating `/run/reboot-required`. */
   readonly rebootRequiredBy: readonly string[];
-  /** These packages were installed since the last boot. */
+  /** The packages that were installed since the last boot. */
   readonly changed: readonly string[];
   readonly kernels: readonly string[];
 }
@@ -60,9 +65,9 @@ export function listDueRestartReasons(
 }
 
 /**
- * Returns why the machine needs a restart after its upgrade, or an empty list if it needs none.
+ * Returns the reasons why the machine will need a restart after its upgrade. The list is empty if no restart is needed.
  *
- * @param due The reasons for a restart that is already due.
+ * @param due The reasons why the machine already needs a restart before the upgrade.
  */
 export function listMachineRestartReasons(
   { changes }: PackageSet,
@@ -95,23 +100,23 @@ type StepWord =
 export interface MachinePlanInput {
   readonly tool: 'apt' | 'dnf' | 'apk';
   readonly pending: PackageSet;
-  /** A restart is already due for these reasons. */
+  /** The reasons why the machine already needs a restart before the upgrade. */
   readonly restart: readonly string[];
-  /** These installed packages contain a kernel. */
+  /** The installed packages that contain a kernel. */
   readonly kernels: readonly string[];
   readonly snapshot: boolean;
-  /** Why other machines depend on this one, such as `it is a DNS server`. */
+  /** The reasons why other machines depend on this machine, such as `it is a DNS server`. */
   readonly needed: readonly string[];
-  /** The cluster's quorum device runs on this machine. */
+  /** True if the cluster's quorum device runs on this machine. */
   readonly isVoting?: boolean;
-  /** Machines in lower waves are patched first. */
+  /** The number of the group in which the machine is patched. Groups with lower numbers are patched first. */
   readonly wave: number | undefined;
-  /** The machine is a VM that gets the guest agent together with its next restart. */
+  /** True for a VM that lacks the QEMU guest agent. The agent is set up when the VM is next restarted. */
   readonly lacksAgent?: boolean;
   readonly isUnattended?: boolean;
   /** What to do if unattended-upgrades is active on the machine. */
   readonly unattended?: Config['unattended_upgrades'];
-  /** What to remove after the upgrade. */
+  /** The `clean_up` setting, which selects the packages to remove after the upgrade. */
   readonly cleanUp?: Config['clean_up'];
 }
 
@@ -131,7 +136,7 @@ export interface ExtraMachineStep {
   readonly dependants?: readonly DependentGuest[];
 }
 
-/** Returns `undefined` if the machine needs neither packages nor a restart. */
+/** Plans the steps that patch one machine. Returns `undefined` if the machine has no updates to install and needs no restart. */
 export function planMachinePatching(
   stage: string,
   machine: MachineToPatch,
@@ -238,8 +243,8 @@ function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]):
 }
 
 /**
- * Returns whether the machine is a container that HA manages. proxroll does not restart those, because the shutdown goes through the HA
- * manager, which may start the container again too early.
+ * Returns whether the machine is a container that HA manages. proxroll does not restart such containers, because their shutdown goes
+ * through the HA manager, which may start the container again too early.
  */
 export function isHaManagedContainer({ guest }: MachineToPatch): boolean {
   return guest?.kind === 'lxc' && guest.ha !== undefined;

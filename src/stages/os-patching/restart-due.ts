@@ -1,4 +1,4 @@
-/** Asks a guest or machine whether the packages installed in it need a restart. */
+/** Determines whether a guest or another machine needs a restart because of packages that are already installed. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { listPackagesChangedSinceBoot } from '../../clients/apt/dpkg.ts';
 import {
@@ -20,7 +20,7 @@ import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 
 /**
- * Returns an empty list if no restart is due.
+ * Reads the reasons why the machine needs a restart. The list is empty if no restart is needed.
  *
  * @throws UnreadableStateError, ShellError
  */

@@ -3,22 +3,24 @@
  * see `man systemd.exec` (EnvironmentFile), `man systemd.service` (command lines), env-file.c and extract-word.c.
  */
 
-/** The keys are flag names without the leading dashes. */
+/** Maps an exporter's command-line flags, named without the leading dashes, to their values. */
 export type ExporterFlags = Readonly<Record<string, string>>;
 
-/** An exporter may listen on several addresses. Every other flag may occur only once. */
+/** These flags may be given more than once, because an exporter can listen on several addresses. Any other flag may occur only once. */
 const repeatableFlags: readonly string[] = ['web.listen-address'];
 
 /** A token is a variable's value, a flag or a single word, together with its position in the text. */
 interface Token {
-  /** The value has its quotes removed. */
+  /** The token's text without its quotes. */
   readonly value: string;
-  /** The range includes the quotes. */
+  /** `from` and `to` are the token's start and end offsets in the parsed text, including its quotes. */
   readonly from: number;
   readonly to: number;
 }
 
-/** Returns the text unchanged if the flags already have these values. */
+/**
+ * Sets the given flags in the `ARGS` variable of a defaults file. The text is returned unchanged if the flags already have these values.
+ */
 export function setFlagsInDefaultsFile(text: string, flags: ExporterFlags): string {
   const assignment = findArgsAssignment(text);
   const before = assignment?.value ?? '';
@@ -44,7 +46,8 @@ function setFlag(args: string, name: string, wanted: string): string {
   const [first, ...others] = existing;
   const argument = `--${name}=${/^[\w./:[\]-]+$/.test(wanted) ? wanted : `"${wanted.replace(/["\\]/g, '\\$&')}"`}`;
   if (first === undefined) return args.trim() === '' ? argument : `${trimTrailingBlanks(args)} ${argument}`;
-  // Duplicates are removed because exporters reject most repeated flags. Working backwards keeps the earlier positions valid.
+  // Repeated occurrences of the flag are removed, because exporters reject most repeated flags. They are removed from last to first, so
+  // that the offsets of the earlier ones stay valid.
   const deduplicated = [...others]
     .reverse()
     .reduce((rest, { from, to }) => `${trimTrailingBlanks(rest.slice(0, from))}${rest.slice(to)}`, args);
@@ -100,8 +103,8 @@ function findArgsAssignment(text: string): Token | undefined {
 }
 
 /**
- * A value may span several lines, inside quotes or after a backslash. A quote opens only at the start of the value or right after another
- * quoted part.
+ * Parses the value of a variable assignment. The value may span several lines, either inside quotes or after a backslash. A quote character
+ * starts a quoted part only at the beginning of the value or directly after another quoted part.
  */
 function parseValue(text: string, start: number): Token {
   let value = '';

@@ -21,7 +21,7 @@ import {
 
 import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
 
-/** `half` means that dpkg has not finished installing the package. */
+/** The installation state of an exporter's package. The state `half` means that dpkg has not finished installing the package. */
 export interface ExporterPackageState {
   readonly is: 'whole' | 'half' | 'absent';
   readonly version?: string;
@@ -29,7 +29,10 @@ export interface ExporterPackageState {
 
 const packageFormat = '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n';
 
-/** dpkg still lists a removed package as long as its configuration files exist. Source: `man dpkg-query`. */
+/**
+ * Reads whether the exporter's package is installed. Being listed by dpkg is not enough, because dpkg also lists a removed package while
+ * its configuration files exist. Source: `man dpkg-query`.
+ */
 export function exporterPackageQuery(kind: ExporterName): Query<ExporterPackageState> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', packageFormat, getExporterPackageName(kind)),
@@ -69,14 +72,17 @@ export function fileContentQuery(path: string): Query<string | undefined> {
 }
 
 export interface ExporterServiceState {
-  /** `trying` means that the process has exited and systemd will start it again. */
+  /** The state of the service. `trying` means that its process has exited and systemd is about to restart it. */
   readonly is: 'running' | 'trying' | 'failed' | 'down';
   /** Whether the service starts at boot. A masked service cannot be started at all. */
   readonly starts: 'yes' | 'no' | 'masked';
   readonly pid: number;
 }
 
-/** The properties are described in `man systemctl` and were checked with systemd 252 and 257. */
+/**
+ * Reads the state of the exporter's systemd service. The properties are described in `man systemctl` and were verified with systemd 252 and
+ * 257.
+ */
 export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceState> {
   const properties = 'LoadState,ActiveState,SubState,MainPID,UnitFileState';
   return textQuery(
@@ -93,7 +99,7 @@ export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceS
   );
 }
 
-/** The result is empty if the process has exited. Source: `man ps`. */
+/** Reads the command line of a process. The result is empty if the process has exited. Source: `man ps`. */
 export function processCommandLineQuery(pid: number): Query<string> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'ps', '-w', '-w', '-o', 'args=', '-p', `${pid}`),

@@ -1,4 +1,6 @@
-/** Lists the scrape targets through the `targets` endpoint of the Prometheus HTTP API. It was checked with Prometheus 2.42 and 2.53. */
+/**
+ * Lists the scrape targets through the `targets` endpoint of the Prometheus HTTP API. This client was tested with Prometheus 2.42 and 2.53.
+ */
 import { z } from 'zod';
 import type { AuthorizationHeaderCredentials } from '../../../model/network/credentials.ts';
 import { HttpRequestError, type Http } from '../../../ports/http.ts';
@@ -16,7 +18,7 @@ export interface PrometheusTarget {
 
 const suggestedFix = 'check that Prometheus is running and that its URL and credentials in the configuration are correct';
 const requestTimeoutMs = 15_000;
-/** The response can hold thousands of targets with all of their labels. */
+/** The size limit is generous, because the response from Prometheus can contain thousands of targets with all of their labels. */
 const maxResponseBytes = 64 * 1024 * 1024;
 
 const targetsSchema = z.object({

@@ -53,7 +53,7 @@ export const configureExporterHandler: MachineStepHandler = {
     if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
       return { yes: false, seen: 'the settings have not been written yet', again: true };
     if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
-    // A crashing service is left to the verification step, which reports why it fails.
+    // A service that keeps crashing does not fail this step. The later verification step detects the crash and reports its cause.
     if (state.service.is !== 'running')
       return state.service.is === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
     return exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine)

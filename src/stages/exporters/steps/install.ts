@@ -110,13 +110,13 @@ export const installExporterHandler: MachineStepHandler = {
 };
 
 /**
- * Returns whether proxroll may repair the partly installed packages. By default it repairs only those that this step left behind;
- * `repair_dpkg: always` allows all of them.
+ * Returns whether proxroll may repair the partly installed packages. By default, proxroll repairs only packages that this installation step
+ * left unfinished. With `repair_dpkg: always`, it repairs any package.
  */
 function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean: boolean, { runtime }: RunContext): boolean {
   const { repair_dpkg: policy } = runtime.config;
   if (policy === 'always') return true;
-  // The exporter's dependencies are not known here, so any library counts as one.
+  // The exporter's dependencies are not known here, so every library package is assumed to be a dependency.
   return (
     policy === 'own' &&
     wasDpkgClean &&

@@ -1,4 +1,4 @@
-/** Finds the machine of an exporter step. `step.node` cannot be used for that, because it holds the exporter's title. */
+/** Finds the machine on which an exporter step runs. For these steps, `step.node` holds the exporter's title instead of a machine name. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ExporterRef, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -11,7 +11,10 @@ export interface LocatedExporter {
   readonly id: ExporterRef;
 }
 
-/** Returns a shell on the exporter's machine. A guest is looked up again on every call, because it may have migrated. */
+/**
+ * Returns a shell on the exporter's machine. If that machine is a guest, its node is looked up on every call, because the guest may have
+ * migrated.
+ */
 export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
   const { exporter: id } = step;
   if (id === undefined) throw new Error(`step ${step.id} has no exporter`);

@@ -20,7 +20,7 @@ import { describeExporterTimeout } from './verify.ts';
 import { exporterConfigStepTraits, restartExporter, type PreviousExporterSettings } from './configure.ts';
 import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
 
-/** Returns `undefined` if nothing was changed, or if the exporter itself works. */
+/** Plans the steps that undo a failed exporter change. Returns `undefined` if nothing was changed or if the exporter itself works. */
 export function planExporterUndo(
   step: MachineStep,
   { code, reason }: Pick<PauseError, 'code' | 'reason'>,

@@ -19,12 +19,12 @@ import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
-/** A problem that has not changed for this long is unlikely to go away. */
+/** Verification gives up once it has seen the same problem for this long, because the problem is then unlikely to go away. */
 const giveUpAfterMs = 60_000;
 /** The exporter has to keep working for this long, because a service may crash right after it starts. */
 const stableForMs = 5_000;
 
-/** Stores, by step ID, the result that the step last saw and since when that result has been unchanged. */
+/** Stores each verification step's latest result, and the time at which that result first appeared, by step ID. */
 const lastObservations = createPerRunState(() => new Map<string, { readonly what: string; readonly sinceMs: number }>());
 
 function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {
@@ -46,7 +46,7 @@ export const verifyExporterHandler: MachineStepHandler = {
     const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
     if (problem === undefined)
       return unchangedMs >= stableForMs ? { yes: true } : { yes: false, seen: 'the exporter responds; checking that it stays up' };
-    // systemd does not restart a service in the `failed` state, so there is no point in waiting for one.
+    // Waiting is pointless for a service in the `failed` state, because systemd will not restart it.
     if (state.service.is !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
     throw new PauseError('rejoin.deadline', {
       what: `${step.node} is not working`,
@@ -87,7 +87,8 @@ export const verifyScrapeHandler: MachineStepHandler = {
   remember: async (step, context) => {
     const { id, state } = await locateAndReadExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
-    // A new scrape is recognized by a changed timestamp, so Prometheus's clock need not agree with ours.
+    // The current scrape timestamps are saved, so that a later scrape can be recognized by a different timestamp. This works even if the
+    // clock of Prometheus differs from the local clock.
     return {
       before:
         'all' in targets ? findTargetsOfExporter(getEndpoint(id, state, context), targets.all).map(({ lastScrape }) => lastScrape) : [],

@@ -16,11 +16,14 @@ export interface MdArray {
   readonly name: string;
   /** An array is complete if no disk is missing or being rebuilt. */
   readonly isComplete: boolean;
-  /** The running `check`, `resync`, `recovery` or `reshape`, with its progress. */
+  /** The operation that is running on the array (`check`, `resync`, `recovery` or `reshape`), together with its progress. */
   readonly work?: string;
 }
 
-/** Lists the software RAID arrays, or none if the kernel has no md driver. The format was recorded with mdadm 4.4. */
+/**
+ * Lists the software RAID arrays. The list is empty if the kernel has no md driver. The parser is based on output from a system with mdadm
+ * 4.4.
+ */
 export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/mdstat'),
   [],
@@ -33,7 +36,7 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
         const [, name = '', state = ''] = /^(\S+) : (\S+)/.exec(text) ?? [];
         const [, wanted, present] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
         const [, work, progress] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
-        // A RAID 0 array has no disk counts, so it is complete whenever it is active.
+        // `/proc/mdstat` shows no disk counts for a RAID 0 array, so such an array counts as complete whenever it is active.
         return {
           name,
           isComplete: state === 'active' && wanted === present,
@@ -65,8 +68,8 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
 );
 
 /**
- * Checks whether a btrfs scrub is running. In its first seconds a scrub has no status yet, only an estimated end. The format was recorded
- * with btrfs-progs 6.2 and 6.14.
+ * Checks whether a btrfs scrub is running. During the first seconds of a scrub, btrfs prints an estimated end time but no status line. The
+ * parser is based on output from btrfs-progs 6.2 and 6.14.
  */
 export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotCliOption(mount)), (text) =>
@@ -74,7 +77,7 @@ export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
   );
 }
 
-/** The format was recorded with btrfs-progs 6.2 and 6.14. */
+/** Reads how many bytes of a btrfs file system are on missing devices. The parser is based on output from btrfs-progs 6.2 and 6.14. */
 export function btrfsMissingBytesQuery(mount: string): Query<number> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'filesystem', 'usage', '-b', assertNotCliOption(mount)),
@@ -98,7 +101,9 @@ const statsSchema = z.object({
   ),
 });
 
-/** Counts each device's errors since its counters were reset. The format was recorded with btrfs-progs 6.2 and 6.14. */
+/**
+ * Counts the errors of each btrfs device since its counters were last reset. The parser is based on output from btrfs-progs 6.2 and 6.14.
+ */
 export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<string, number>>> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', '--format', 'json', 'device', 'stats', assertNotCliOption(mount)),

@@ -12,13 +12,13 @@ import {
   type Query,
 } from '../../../clients/core/query.ts';
 
-/** Stopping this unit closes connections cleanly, and clients reconnect by themselves later. */
+/** The systemd unit of Samba. Stopping it closes all connections cleanly, and clients reconnect automatically once it is started again. */
 export const sambaUnit = 'smbd.service';
 
 export interface SambaWriter {
-  /** The client is described like `alice at 192.0.2.7`. */
+  /** A description of the client, such as `alice at 192.0.2.7`. */
   readonly client: string;
-  /** The address is unknown if the session has already ended. */
+  /** The client's IP address. It is absent if the client's session has already ended. */
   readonly address?: string;
   readonly file: string;
 }
@@ -39,13 +39,14 @@ const statusSchema = z.object({
 });
 
 /**
- * Lists the files that are open for writing. The result is empty if Samba is not installed, and `undefined` if it is too old to print JSON.
- * Without root, `smbstatus` prints an empty list and fails. The format was recorded with Samba 4.17 and 4.22.
+ * Lists the files that Samba clients have open for writing. The result is empty if Samba is not installed, and `undefined` if Samba is too
+ * old to print JSON. Without root privileges, `smbstatus` prints an empty list and fails. The parser is based on output from Samba 4.17 and
+ * 4.22.
  */
 export const sambaWritersQuery: Query<readonly SambaWriter[] | undefined> = {
   ...rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'smbstatus', '-j'), ({ exitCode, stdout, stderr }, source, fail) => {
     if (exitCode === 127) return [];
-    // Old versions either reject `-j`, or ignore it and print tables.
+    // Old versions of `smbstatus` either reject the JSON option `-j`, or ignore it and print plain-text tables.
     if (/-j: unknown option/.test(stderr) || /^\s*Samba version /.test(stdout)) return undefined;
     if (exitCode !== 0) throw fail();
     const { sessions, open_files = {} } = parseJsonOutput(statusSchema, stdout, source);
@@ -67,7 +68,9 @@ export const sambaWritersQuery: Query<readonly SambaWriter[] | undefined> = {
 /** These are the FILE_WRITE_DATA and FILE_APPEND_DATA bits of an access mask. */
 const writeAccessMask = 0x2 | 0x4;
 
-/** Parses the tables of Samba versions that cannot print JSON. The layout was recorded with Samba 4.22. */
+/**
+ * Lists the files that are open for writing on Samba versions that cannot print JSON. The table parser is based on output from Samba 4.22.
+ */
 export const legacySambaWritersQuery: Query<readonly SambaWriter[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'smbstatus'),
   (stdout, source) => {

@@ -5,7 +5,10 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/comman
 import { parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import { optionalFileQuery, type Query } from '../../../clients/core/query.ts';
 
-/** Lists module names such as `samba` or `avahi`. The format was recorded with OpenMediaVault 8.5. */
+/**
+ * Lists the OpenMediaVault modules, such as `samba` or `avahi`, whose changed settings have not been applied yet. The parser is based on
+ * OpenMediaVault 8.5.
+ */
 export const omvPendingModulesQuery: Query<readonly string[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/var/lib/openmediavault/dirtymodules.json'),
   [],
@@ -14,9 +17,9 @@ export const omvPendingModulesQuery: Query<readonly string[]> = optionalFileQuer
 );
 
 /**
- * proxroll never applies these OpenMediaVault modules. Applying the network settings replaces `/etc/network/interfaces`, removes the
- * installer's netplan files and runs `netplan apply`, so a hand-configured machine becomes unreachable. Upgrades from versions before
- * 7.5.0, 8.2.1 and 8.2.3 mark the network as changed.
+ * proxroll never applies the settings of these OpenMediaVault modules. Applying the network settings replaces `/etc/network/interfaces`,
+ * removes the installer's netplan files and runs `netplan apply`, which makes a manually configured machine unreachable. OpenMediaVault
+ * marks the network settings as changed when it is upgraded from a version before 7.5.0, 8.2.1 or 8.2.3.
  */
 export const omvNetworkModules: readonly string[] = ['systemd-networkd'];
 

@@ -16,8 +16,8 @@ export interface PbsDatastore {
 }
 
 /**
- * Lists the datastores of a Proxmox Backup Server. This also works while the server's daemons are down. The schema follows the PBS API
- * types of 2026.
+ * Lists the datastores of a Proxmox Backup Server. The command also works while the server's daemons are down. The schema follows the type
+ * definitions of the PBS API as of 2026.
  */
 export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'datastore', 'list', ...jsonOutputArgs),
@@ -27,12 +27,18 @@ export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
 
 const maintenanceMessage = 'proxroll';
 
-/** Returns whether proxroll, not an administrator, set the datastore's maintenance mode. The mode's message shows which. */
+/**
+ * Returns whether the datastore was put into maintenance mode by proxroll rather than by an administrator. proxroll recognizes its own
+ * maintenance message.
+ */
 export function isDatastoreTakenOfflineByProxroll({ maintenance = '' }: PbsDatastore): boolean {
   return new RegExp(`\\bmessage="?${maintenanceMessage}\\b`).test(maintenance);
 }
 
-/** An offline datastore starts no new tasks, not even verifications, but running tasks continue. The mode survives a reboot. */
+/**
+ * Builds the command that puts a datastore into the `offline` maintenance mode. In that mode, which survives a reboot, running tasks
+ * continue but no new tasks start, not even verifications.
+ */
 export function takeDatastoreOfflineCommand(store: string, run: string): ShellCommand {
   const mode = `type=offline,message=${maintenanceMessage} ${run}`;
   return mutatingCommand(
@@ -88,7 +94,10 @@ export interface PbsDaemonVersion {
   readonly running: string;
 }
 
-/** After an upgrade, the old daemon keeps running until its tasks have ended. Only the API reports which version is running. */
+/**
+ * Reads the installed and the running version of the backup daemon. They can differ after an upgrade, because the old daemon keeps running
+ * until its tasks have ended. Only the API reports the running version.
+ */
 export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
   apiGetCommand('/nodes/localhost/apt/versions'),
   z.array(
@@ -119,7 +128,7 @@ export const pbsFingerprintQuery: Query<string> = textQuery(
 );
 
 export interface ScheduledServerJob {
-  /** The description reads like `verification of tank`. */
+  /** A description of the job, such as `verification of tank`. */
   readonly what: string;
   readonly atMs: number;
 }

@@ -12,11 +12,11 @@ import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRu
 import { getMachineBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
 interface PendingModules {
-  /** The upgrade changed these modules. */
+  /** The OpenMediaVault modules whose settings the upgrade changed. */
   readonly ours: readonly string[];
-  /** These modules were already pending before the upgrade. */
+  /** The modules that already had unapplied changes before the upgrade. */
   readonly theirs: readonly string[];
-  /** Only the administrator may apply network modules. */
+  /** The network modules with unapplied changes. proxroll leaves them for the administrator to apply. */
   readonly network: readonly string[];
 }
 
@@ -24,7 +24,7 @@ async function readPendingModules(step: MachineStep, context: RunContext): Promi
   const before = getMachineBaselineList(step, 'settings', context);
   const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
   const applicable = all.filter((module) => !omvNetworkModules.includes(module));
-  // If the list from before the upgrade is missing, any module may hold an administrator's changes.
+  // If the pending modules were not recorded before the upgrade, every module is assumed to contain an administrator's changes.
   const theirs = applicable.filter((module) => before?.includes(module) ?? true);
   return {
     ours: applicable.filter((module) => !theirs.includes(module)),

@@ -1,6 +1,6 @@
 /**
- * These steps shut down guests whose disks are on the machine, if their policy allows it, and start them again once the machine is
- * verified.
+ * These steps shut down the guests whose disks are stored on the machine being patched, if their policies allow it. The guests are started
+ * again once the machine has passed verification.
  */
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
@@ -43,7 +43,7 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
   return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
 }
 
-/** The wait for a slow guest is limited, because the other guests are already down. */
+/** The maximum time to wait for a guest that shuts down slowly. The wait is limited because the other guests are already down. */
 const maxShutdownWaitMs = 10 * 60_000;
 
 export const shutDownDependentGuestsHandler = defineMachineStep(
@@ -106,7 +106,10 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
   },
 );
 
-/** Starts the guests that were shut down for this machine. A guest that fails to start is listed by `proxroll loans`. */
+/**
+ * Starts the guests that were shut down while this machine was patched. If a guest fails to start, it stays in the list of temporary
+ * changes that the command `proxroll loans` prints.
+ */
 export const startDependentGuestsHandler = defineMachineStep(
   {
     deadlineKeys: ['guest'],

@@ -59,7 +59,7 @@ export const takeServerOfflineHandler = defineMachineStep(
       const server = getStorageServerDriver(step, context);
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
-      // The run may have been paused since the server was last seen idle.
+      // The server's activity is checked again, because the run may have been paused since the server was last seen idle.
       await waitUntilClear(step, context, () => describeActivity(step, context));
       const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
       const back = createMachineStep(getStepStageName(step), step.node, 'open', bringServerOnlineHandler, 'undoing a temporary change');
@@ -117,8 +117,10 @@ async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise
 }
 
 /**
- * @param findBlocker Returns what is still in the way, or `undefined` if the wait is over.
- * @throws PauseError after `deadlines.drain`.
+ * Waits until nothing prevents the step from continuing.
+ *
+ * @param findBlocker Describes what the step is still waiting for, or returns `undefined` when the wait is over.
+ * @throws PauseError if the wait takes longer than `deadlines.drain`.
  * @throws ProcessStoppedError
  */
 async function waitUntilClear(step: MachineStep, context: RunContext, findBlocker: () => Promise<string | undefined>): Promise<void> {

@@ -1,4 +1,7 @@
-/** Waits until nobody uses a server. It must be idle in two checks a minute apart, because backups often run back to back. */
+/**
+ * Waits until a backup or file server is no longer in use. The server must be idle in two checks that are a minute apart, because one
+ * backup often starts right after another.
+ */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -15,8 +18,8 @@ const idleOnceMessage = 'the server is idle; checking again in a minute';
 const firstIdleObservations = createPerRunState(() => new Map<string, StorageServerActivity & { readonly atMs: number }>());
 
 /**
- * Estimates the longest time that patching the machine may take. Each step counts with twice its usual time, which 19 of 20 steps stay
- * below.
+ * Estimates the longest time that patching the machine may take. The estimate doubles each step's usual duration, because 95 % of steps
+ * finish within that time.
  */
 function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
   const { steps = [] } = context.state().plan?.machines?.find((planned) => planned.node === node) ?? {};
@@ -24,7 +27,7 @@ function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
 }
 
 /**
- * Returns an empty list if the server is idle.
+ * Describes what the server is currently busy with. The list is empty if the server is idle.
  *
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
@@ -41,7 +44,10 @@ async function readUsage(step: MachineStep, context: RunContext): Promise<UsageW
   return { ...usage, activities: usage.activities.length > 0 ? usage.activities : running.map((text) => ({ text })), next };
 }
 
-/** Traffic from the nodes is ignored if dependent guests will be shut down, because those guests keep writing until then. */
+/**
+ * Ignores traffic from the cluster's nodes if the plan shuts down the guests that have disks on this server. Those guests keep writing
+ * until they are shut down, so the server would never appear idle.
+ */
 function ignoreDependentGuests(usage: UsageWithSchedule, { dependants }: MachineStep, context: RunContext): UsageWithSchedule {
   if (dependants === undefined) return usage;
   const nodes = context.getClusterState().nodes.map(({ address }) => address);

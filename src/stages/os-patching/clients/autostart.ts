@@ -91,21 +91,24 @@ export function isSwarmTask(name: string): boolean {
 }
 
 /**
- * Facts that show which ports, mounts and containers come up automatically at boot. A missing one justifies a rollback only if it is among
- * those.
+ * Describes which ports, mounts and containers come up automatically at boot. If an item is missing after patching, it justifies a rollback
+ * only if it should have come up automatically.
  */
 export interface AutostartFacts {
-  /** These services are enabled to start at boot. */
+  /** The services that are enabled to start at boot. */
   readonly enabled: readonly string[];
   readonly listeners: readonly ListeningPort[];
   readonly owners: readonly ProcessServiceInfo[];
   readonly mounts: readonly string[];
-  /** These mount points come from `/etc/fstab`. */
+  /** The mount points that `/etc/fstab` mounts at boot. */
   readonly mountedAtBoot: readonly string[];
   readonly containers: readonly string[];
-  /** These containers have a restart policy that starts them at boot. */
+  /** The containers whose restart policy starts them at boot. */
   readonly restarted: readonly string[];
-  /** The machine is the only node of its Swarm. With more nodes, tasks move away during a restart and do not come back. */
+  /**
+   * True if the machine is the only node of its Docker Swarm. In a larger Swarm, tasks move to other nodes during a restart and do not
+   * return.
+   */
   readonly isSwarmAlone: boolean;
 }
 
@@ -126,7 +129,10 @@ export function buildAutostartKey(what: string, name: string): string {
   return `${what} ${name}`;
 }
 
-/** These services launch sessions, jobs or containers for others, so only the ports of their main process are expected after a boot. */
+/**
+ * Matches services that launch other programs, such as login sessions, jobs or containers. Only ports opened by the main process of such a
+ * service are expected to be open again after a reboot.
+ */
 const launcherServicePattern = /^(sshd?(@.*)?|cron(d|ie)?|atd|docker|containerd|podman.*|gitlab-runner|jenkins|.*runner.*)\.service$/;
 
 function isAutostartedPort(owner: ProcessServiceInfo | undefined, enabled: readonly string[]): boolean {

@@ -7,7 +7,10 @@ import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../cl
 import { textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { sanitizeLogTail, maxUnitLogBytes } from '../../../clients/linux/systemd.ts';
 
-/** The arguments are the job's folder and the command to run. The file `exit` appears once the command has finished. */
+/**
+ * This shell script starts a command in the background. Its arguments are the job's folder followed by the command. When the command has
+ * finished, its exit code is written to the file `exit` in that folder.
+ */
 export const startDetachedJobScript = [
   'umask 077; d=$1; mkdir "$d" || exit 1; shift',
   `setsid sh -c 'd=$1; shift; "$@" >"$d/log" 2>&1; echo $? >"$d/new"; mv "$d/new" "$d/exit"' job "$d" "$@" </dev/null >/dev/null 2>&1 &`,

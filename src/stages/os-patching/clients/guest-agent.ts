@@ -29,12 +29,19 @@ export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** @param value The `agent` option of the VM's configuration. A VM without that option has no agent. */
+/**
+ * Returns whether the QEMU guest agent is enabled in a VM's configuration.
+ *
+ * @param value The VM's `agent` option. If the option is absent, the agent is disabled.
+ */
 export function isGuestAgentEnabled(value = ''): boolean {
   return /^(1|yes|on|true)$/i.test(getPropertyStringDefaultValue(value, 'enabled') ?? '');
 }
 
-/** Keeps the other properties of the option: `0,type=isa` becomes `1,type=isa`. */
+/**
+ * Returns the VM's `agent` option with the agent enabled and all other properties unchanged. For example, `0,type=isa` becomes
+ * `1,type=isa`.
+ */
 export function withGuestAgentEnabled(value = ''): string {
   return ['1', ...value.split(',').filter((part) => part.includes('=') && !part.startsWith('enabled='))].join(',');
 }
@@ -49,7 +56,8 @@ export function guestAgentSettingQuery(vmid: number): Query<string | undefined> 
 }
 
 /**
- * Sets the VM's `agent` option, which takes effect only after a shutdown and a start. Source: the recorded output `qm-set-agent-running`.
+ * Sets the VM's `agent` option. The change takes effect only after the VM is shut down and started again, as the recorded command output
+ * `qm-set-agent-running` shows.
  */
 export async function setGuestAgentOption(hostShell: HostShell, vmid: number, value: string): Promise<void> {
   await runCommandOrThrow(

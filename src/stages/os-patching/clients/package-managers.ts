@@ -1,6 +1,6 @@
 /**
- * Builds commands for package managers other than apt and parses their output. dnf 4 and 5 accept the same arguments. The formats come from
- * the recordings `dnf-*` (4.14), `dnf5-*` (5.4), `apk2-*` (2.14), `apk3-*` (3.0), `pacman-*` and `zypper-*`.
+ * Builds commands for package managers other than apt and parses their output. dnf 4 and 5 accept the same arguments. The parsers are based
+ * on recorded output from dnf 4.14 and 5.4, apk 2.14 and 3.0, pacman and zypper.
  */
 import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import {
@@ -46,7 +46,8 @@ export interface RpmPackage {
 }
 
 /**
- * Lists the installed RPM packages. A kernel package appears once for each installed version. Source: `man rpm` and the recordings `rpm-*`.
+ * Lists the installed RPM packages. A kernel package appears once for each installed version. The parser is based on `man rpm` and on
+ * recorded output from rpm.
  */
 export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'rpm', '-qa', '--qf', '%{NAME} %{EPOCHNUM}:%{VERSION}-%{RELEASE} %{INSTALLTIME}\\n'),
@@ -119,8 +120,8 @@ export function apkUpgradeArgv(): Argv {
 }
 
 /**
- * Counts the pending pacman updates, except ignored packages. pacman exits with 1 both when there are no updates and when it has no package
- * lists, but prints nothing only in the first case.
+ * Counts the pending pacman updates, excluding ignored packages. pacman exits with 1 in two cases: if there are no updates, it prints
+ * nothing; if its package lists are missing, it prints an error.
  */
 export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'pacman', '-Qu'),
@@ -132,7 +133,7 @@ export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   },
 );
 
-/** zypper prints nothing if there are no updates. */
+/** Counts the pending zypper updates. Empty output means that there are no updates. */
 export const zypperUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'zypper', '-q', 'lu'),
   (result, source, fail) => {

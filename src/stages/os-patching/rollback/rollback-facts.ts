@@ -1,4 +1,4 @@
-/** Collects the facts for the rollback gate from the journal, and turns the gate's refusals into messages. */
+/** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
 import { getMachineSettings } from '../../../config/machine-settings.ts';
 import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -12,8 +12,8 @@ import { getGuestNodeShell } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 
 /**
- * Returns the age of the guest's snapshot. It counts from the first attempt of the snapshot step, because that attempt may have been
- * interrupted after the snapshot was taken.
+ * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
+ * created the snapshot before it was interrupted.
  */
 export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
@@ -44,8 +44,8 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
 };
 
 /**
- * Checks that a planned rollback is still allowed. Each rollback step calls this, because the run may have been interrupted in between. The
- * cause of the failure was already judged when the rollback was planned.
+ * Checks that a planned rollback is still allowed. Every rollback step repeats this check, because the run may have been interrupted since
+ * the previous step. Whether the upgrade caused the failure is not checked again, because that was decided when the rollback was planned.
  *
  * @throws PauseError
  */
@@ -59,7 +59,10 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   });
 }
 
-/** Describes the snapshot that a failed guest keeps: its age, and the commands to roll back to it and to delete it. */
+/**
+ * Describes the snapshot that is kept after patching a guest has failed. The text gives the snapshot's age and the commands for rolling
+ * back to it and for deleting it.
+ */
 export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly string[] {
   const name = getRollbackSnapshotName(step, context);
   if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
@@ -67,7 +70,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   if (context.hosts.get(step.node).through === undefined) return [];
   const { hostShell, guest } = getGuestNodeShell(step, context);
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
-  // HA has to ignore the guest during the rollback, or it would start it.
+  // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [
@@ -77,7 +80,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
 }
 
 function describeAge(step: MachineStep, name: string, context: RunContext): string {
-  // Releases up to 0.3.0 reused the snapshot of an earlier run.
+  // proxroll 0.3.0 and older reused a snapshot from an earlier run, so the name may not belong to this run.
   if (name !== getRunSnapshotName(context.state().run)) return 'from an earlier run';
   const ageMs = getSnapshotAgeMs(step, context) ?? -1;
   if (ageMs < 0) return 'age unknown: the clock was set back';

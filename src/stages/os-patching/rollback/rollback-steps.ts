@@ -1,4 +1,7 @@
-/** Rolls a broken guest back to its snapshot. That discards everything written since the snapshot, so it has to happen promptly. */
+/**
+ * Rolls a broken guest back to its snapshot. A rollback discards everything written since the snapshot, so it must happen soon after the
+ * failure.
+ */
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
@@ -33,9 +36,10 @@ const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'
 const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
 
 /**
- * Decides what to do after patching a guest with a snapshot has failed: roll back, only delete the snapshot, or nothing.
+ * Plans the recovery after patching has failed in a guest that has a snapshot. The plan either rolls the guest back or only deletes the
+ * snapshot.
  *
- * @returns `undefined` if the guest and its snapshot stay as they are.
+ * @returns `undefined` if the guest and its snapshot should be left as they are.
  */
 export function planGuestRollback(
   step: MachineStep,
@@ -95,7 +99,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
     },
     satisfied: async (_step, { hostShell, guest, job }) => {
       if (await isGuestStopped(hostShell, guest)) return { yes: true };
-      // The request never reached the guest, for example because a backup holds its lock, so it is retried.
+      // The shutdown is retried if the request never reached the guest, for example because a backup had locked the guest.
       if (job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log))
         return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
       // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
@@ -106,7 +110,10 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
   },
 );
 
-/** Returns whether the guest has started since this step began. That happens if its node loses power and starts the guest at boot. */
+/**
+ * Returns whether the guest has been started since this step began. This can happen if the guest's node loses power and then starts the
+ * guest automatically at boot.
+ */
 async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobContext, context: RunContext): Promise<boolean> {
   const upS = await readGuestUptimeS(hostShell, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
@@ -117,7 +124,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
   {
     run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
-      // The guest may still be running, in which case the rollback stops it.
+      // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
       const change = buildStoppedGuestRecord(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         await context.record({ type: 'loan.taken', loan: change });

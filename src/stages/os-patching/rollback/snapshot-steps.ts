@@ -20,7 +20,7 @@ import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobContext } from '../steps/guest-jobs.ts';
 
-/** Lists the snapshots that any run has taken of the guest, oldest first. */
+/** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobContext): Promise<readonly string[]> {
   return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
@@ -34,7 +34,8 @@ const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the clu
 export const takeSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the snapshot to be taken' },
   {
-    // The HA state is read fresh. proxroll takes guests out of HA while it patches their node, and the cached state may date from then.
+    // The HA state is read again instead of being taken from the cache. proxroll takes guests out of HA while it patches their node, and
+    // the cached state may be from that period.
     remember: async ({ guest }, context) => {
       const { resources } = await readHaState(getLocalShell(context));
       const sid = guest === undefined ? '' : getHaServiceId(guest);
@@ -120,8 +121,8 @@ async function warnOfEarlierSnapshots(
 }
 
 /**
- * Returns the name of the snapshot that protects this guest in the current run. If proxroll 0.3.0 or older started the run, it may be a
- * snapshot from an earlier run.
+ * Returns the name of the snapshot to which this guest would be rolled back. If the run was started by proxroll 0.3.0 or older, the
+ * snapshot may have been taken by an earlier run.
  */
 export function getRollbackSnapshotName(step: MachineStep, context: RunContext): string | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));

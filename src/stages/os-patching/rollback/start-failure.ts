@@ -9,12 +9,12 @@ import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { getGuestNodeShell } from '../steps/define-step.ts';
 
-/** Nodes publish the state of their storages every ten seconds. */
+/** The published state of a storage can be this old, because nodes update it only every ten seconds. */
 const storageStatusLagMs = 15_000;
 
 /**
- * Returns the error for a guest that failed to start. Its code is `reboot.deadline`, which permits a rollback, only if the upgrade is the
- * likely cause.
+ * Builds the error for a guest that failed to start. The error gets the code `reboot.deadline` only if the upgrade is the likely cause,
+ * because that code permits a rollback.
  */
 export async function classifyGuestStartFailure(
   step: MachineStep,

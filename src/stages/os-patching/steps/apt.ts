@@ -22,7 +22,8 @@ import {
 } from '../../debian/systemd-job.ts';
 import { defineMachineStep } from './define-step.ts';
 
-// Unlike a node, such a machine has no guests to move away before its upgrade.
+// The optional callbacks of this handler are omitted. Only cluster nodes need them, because only nodes have guests to move away before an
+// upgrade.
 const aptUpgradeHandler = createAptUpgradeHandler();
 const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? emptyPackageSet });
 

@@ -1,4 +1,7 @@
-/** Defines a step on a guest or another machine. A guest is located again before every call, because it may have migrated. */
+/**
+ * Defines a step that runs on a guest or another machine. Before every call to the step, the guest's current node is looked up, because the
+ * guest may have migrated.
+ */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -37,8 +40,8 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
 }
 
 /**
- * Returns a shell on the node that runs the guest. `locateMachine` must have been called first; `defineMachineStep` does that for its
- * steps.
+ * Returns a shell on the node that runs the guest. The caller must first look up that node with `locateMachine`. Steps created by
+ * `defineMachineStep` do so automatically.
  */
 export function getGuestNodeShell(
   { node: title }: MachineStep,

@@ -27,8 +27,8 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
 }
 
 /**
- * Returns the storages and the quorum vote that a rollback would interrupt. DNS is left out, because a machine that needs a rollback is not
- * working anyway.
+ * Returns the storages and the quorum vote that would be unavailable while this machine is rolled back. DNS service is not considered,
+ * because a machine that needs a rollback is already broken.
  */
 export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
   const machine = identifyMachine(step, context);
@@ -36,7 +36,11 @@ export async function readRollbackDependencies(step: MachineStep, context: RunCo
   return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
 }
 
-/** @param start The machine's boot ID from before the restart. */
+/**
+ * Returns the services that would be disrupted by restarting the machine now.
+ *
+ * @param start The machine's boot ID from before the restart.
+ */
 export async function readRestartDependencies(
   step: MachineStep,
   start: string,
@@ -48,7 +52,8 @@ export async function readRestartDependencies(
     ...(isNameServer ? [await readAlternativeDnsServers(getMachineBaselineList(step, 'addresses', context) ?? [], context)] : []),
   ];
   if (assessMachineDowntime(dependencies).kind === 'proceed') return dependencies;
-  // The restart disrupts nothing if the node or an earlier attempt has already restarted the machine.
+  // If the boot ID has changed, the machine was already restarted by its node or by an earlier attempt, so this step will not disrupt
+  // anything.
   await locateMachine(step, context);
   return (await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery)) === start ? dependencies : [];
 }

@@ -1,6 +1,6 @@
 /**
- * These steps refresh and upgrade a machine that uses dnf or apk. Success is judged by the installed versions, not by the exit code: when a
- * package script fails, one release of dnf exits with 0 and the next does not, although both install the package.
+ * These steps refresh and upgrade a machine that uses dnf or apk. Success is judged by the installed versions instead of the exit code.
+ * When a package script fails, dnf still installs the package, but whether it exits with 0 depends on the dnf release.
  */
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQueries } from '../../../clients/core/query.ts';

@@ -1,7 +1,7 @@
 /**
- * These steps install the guest agent in a VM and enable its device, which appears at the next restart. If either fails, the VM is still
- * patched. A partial setup is harmless, because Proxmox VE falls back to its normal shutdown method when the agent does not respond
- * (`_do_vm_stop` in QemuServer.pm).
+ * These steps install the QEMU guest agent in a VM and enable the agent's virtual device, which appears at the VM's next restart. The VM is
+ * patched even if one of these steps fails. A partial setup is harmless, because Proxmox VE falls back to its normal shutdown method when
+ * the agent does not respond (`_do_vm_stop` in QemuServer.pm).
  */
 import { aptInstallArgv } from '../../../clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../clients/core/command.ts';

@@ -26,7 +26,9 @@ export interface GuestJobContext {
   readonly hostShell: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
-  /** The state of the guest's last job. A finished job is reported only once, because reading it removes its unit. */
+  /**
+   * The state of the guest's last job. A finished job is reported only once, because its systemd unit is removed when the result is read.
+   */
   readonly job: SystemdJobState;
 }
 
@@ -36,14 +38,14 @@ interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remembe
   satisfied(step: MachineStep, tool: GuestJobContext, context: RunContext): Promise<StepProbeResult>;
 }
 
-/** Defines a step that the guest's node executes as a job. */
+/** Defines a step whose guest operation, such as a shutdown or a snapshot, runs as a systemd unit on the guest's node. */
 export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
   return defineMachineStep(traits, {
     ...others,
     dependencies: async (step, _memo, context) => {
       const dependencies = await readRollbackDependencies(step, context);
       if (dependencies.length === 0) return [];
-      // A guest that is already stopped cannot disrupt anything further.
+      // If the guest is already stopped, this step cannot disrupt the machines that depend on the guest.
       await locateMachine(step, context);
       const { hostShell, guest } = getGuestNodeShell(step, context);
       return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
@@ -71,8 +73,8 @@ export function assertGuestJobNotFailed({ job }: GuestJobContext, code: PauseCod
 }
 
 /**
- * Maps each repair to the guest locks that it may clear. A rollback is repeated only if the guest still has the lock `rollback`, which
- * proves that the guest has not run since the first attempt.
+ * Maps each kind of snapshot repair to the Proxmox guest locks that it may remove. An interrupted rollback is repeated only if the guest
+ * still has the `rollback` lock, because that lock proves that the guest has not run since the first attempt.
  */
 const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, readonly (string | undefined)[]>> = {
   'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],
@@ -93,7 +95,8 @@ export async function repairInterruptedSnapshot(
   repair: keyof typeof snapshotRepairScripts,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
-  // The job's unit does not survive a reboot, so an existing unit rules out a power loss.
+  // A power loss would have removed the job's systemd unit. If the unit still exists, the node has not lost power and there is nothing to
+  // repair.
   if (job.kind !== 'absent') return undefined;
   const current = await runQuery(hostShell, guestStatusQuery(guest));
   if (current.kind === 'not-here' || current.status.kind !== 'stopped' || !repairableLocks[repair].includes(current.lock)) return undefined;
@@ -111,7 +114,7 @@ export async function repairInterruptedSnapshot(
 export const guestShutdownTimeoutS = 180;
 
 /**
- * Returns `undefined` if the guest is stopped.
+ * Reads the guest's uptime in seconds, or returns `undefined` if the guest is stopped.
  *
  * @throws UnreadableStateError while the guest is migrating.
  */

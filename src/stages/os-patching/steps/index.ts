@@ -1,4 +1,4 @@
-/** Collects the step handlers for guests and other machines, keyed by the word that ends their step IDs. */
+/** Collects the step handlers for guests and other machines. Each handler is keyed by the last part of its step ID, such as `upgrade`. */
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';

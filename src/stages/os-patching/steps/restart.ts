@@ -25,14 +25,17 @@ function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
   return guestOperationUnitName(guest?.vmid ?? 0, context.state().run, 0);
 }
 
-/** Builds the journal entry for a guest that proxroll stops. If the guest does not come back, the run starts it before ending. */
+/**
+ * Builds the journal entry which records that proxroll has stopped a guest. If the guest is still stopped when the run ends, this entry
+ * makes the run start it.
+ */
 export function buildStoppedGuestRecord({ node: title, guest }: MachineStep, home: string): TemporaryChange {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
 /**
- * Time reserved for shutting a guest down before a rollback. proxroll gives up on an unresponsive guest this long before its snapshot
- * becomes too old to roll back to.
+ * The time reserved for shutting a guest down before a rollback. A snapshot can be used for an automatic rollback only up to a maximum age,
+ * so proxroll stops waiting for an unresponsive guest this long before that age is reached.
  */
 const rollbackMarginMs = 6 * 60_000;
 /** A guest gets at least this long to boot. */
@@ -62,8 +65,8 @@ function describeNotBack(machine: string, seen: string): PauseReason {
 }
 
 /**
- * Checks whether a machine that is not a guest has rebooted. A systemd timer starts the reboot after half a second, so that the command can
- * still return. While that timer exists, the reboot is not requested again.
+ * Checks whether a machine that is not a guest has rebooted. The reboot is triggered by a systemd timer with a delay of half a second, so
+ * that the command that requests it can return first. The reboot is not requested again while that timer exists.
  */
 async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
@@ -80,14 +83,14 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
 }
 
 /**
- * The number in the name of the systemd unit that starts a guest after a slow shutdown. It is high so that it cannot collide with the
- * guest's other units, which count up from 1.
+ * The systemd units for a guest's operations are numbered from 1. The unit that starts a guest after a slow shutdown uses this high number,
+ * so that its name cannot collide with theirs.
  */
 const lateStartUnitNumber = 999;
 
 /**
- * Probe results for a machine that never went down. It is no worse off than before, so they time out with `reboot.refused`, which never
- * triggers a rollback.
+ * These results describe a machine that has not gone down for its restart. Such a machine is no worse off than before, so a timeout uses
+ * the code `reboot.refused`, which never triggers a rollback.
  */
 const stillRunning = { yes: false, seen: 'the guest was asked to shut down but is still running', timeoutCode: 'reboot.refused' } as const;
 const notRestarted = { yes: false, seen: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
@@ -148,7 +151,8 @@ export const restartMachineHandler = defineMachineStep(
     remember: async (step, context) => {
       const bootId = await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery);
       const before = getMachineBaselineList(step, 'start', context)?.[0] ?? bootId;
-      // A reboot or power loss of its node may have restarted the guest since the upgrade, which makes another restart unnecessary.
+      // The guest may have been restarted since its upgrade because its node rebooted or lost power. In that case, another restart is
+      // unnecessary.
       return { start: before !== bootId && (await readRestartReasons(step, context)).length === 0 ? before : bootId };
     },
     dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),

@@ -14,9 +14,9 @@ const missingItemMessages: Readonly<Record<string, (name: string, before: Machin
 };
 
 export interface MachineBaselineDifference {
-  /** Messages about items that should have started automatically but are missing or have failed. */
+  /** Messages about services, ports, mounts or containers that should have started automatically but are missing or have failed. */
   readonly regressions: readonly string[];
-  /** Problems that a rollback would not fix: lists that can no longer be read, and hardware faults such as a failing disk. */
+  /** Problems that a rollback would not fix: status information that can no longer be read, and hardware faults such as a failing disk. */
   readonly beyondRollback: readonly string[];
   /** Messages about missing items that were transient or had been started by hand. */
   readonly notAutostarted: readonly string[];

@@ -19,7 +19,7 @@ import { type MachineBaselineDifference, diffMachineBaselines } from './baseline
 
 const noExtraChecks: ExtraMachineBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
 
-/** Returns the steps that record a machine's baseline and compare the machine with it. */
+/** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createMachineBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
   return {
     look: createRecordBaselineHandler(extra),
@@ -78,15 +78,17 @@ const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
   );
 
 /**
- * Stores, for each verification step, the problems it last saw and since when. A good result must last for a while, because a service may
- * crash right after it starts. A bad result that lasts long enough ends the wait.
+ * Stores the problems that each verification step last saw, and when it first saw them. A healthy result must persist for a while, because
+ * a service may crash right after it starts. If the same problems persist for long enough, the step stops waiting.
  */
 const lastObservations = createPerRunState(() => new Map<string, { readonly worse: string; readonly sinceMs: number }>());
 const stableForMs = 10_000;
-/** Ports and containers may take longer to come up than their service. */
+/**
+ * How long to wait for missing items to come back. Ports and containers get more time, because they may come up later than their service.
+ */
 const giveUpAfterMs = { service: 60_000, other: 3 * 60_000 };
 
-/** Decides what happens to a machine that does not return to its baseline. */
+/** A callback that decides what to do when a machine is less healthy after patching than it was before. */
 type OnDifference = (step: MachineStep, difference: MachineBaselineDifference, context: RunContext) => Promise<StepProbeResult>;
 
 const failTurn: OnDifference = (step, difference) => {
@@ -95,8 +97,8 @@ const failTurn: OnDifference = (step, difference) => {
 };
 
 /**
- * Handles a guest that is unhealthy after its upgrade and was going to restart when its node reboots. A restart may repair the guest, so
- * its remaining steps run now.
+ * Handles a guest that is unhealthy after its upgrade and whose restart was postponed until its node reboots. A restart may repair the
+ * guest, so the guest's remaining steps, including the restart, run immediately.
  */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });

@@ -33,7 +33,10 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { listPassingServiceChecks } from './service-probes.ts';
 
-/** What is running on a machine, as lists of names under keys such as `services` or `ports`. A list that could not be read is absent. */
+/**
+ * Records what is running on a machine, as lists of names under keys such as `services` or `ports`. A key is absent if its list could not
+ * be read.
+ */
 export interface MachineBaseline {
   readonly [what: string]: readonly string[];
 }
@@ -60,7 +63,11 @@ const baselineQueries = {
   start: bootAndInitStartIdQuery,
 };
 
-/** @param isFirstReading True for the reading before the upgrade, which also records what starts automatically at boot. */
+/**
+ * Reads which services, ports, mounts and containers are up on the machine.
+ *
+ * @param isFirstReading True when called before the upgrade. That call also records what starts automatically at boot.
+ */
 export async function readBaseline(
   step: MachineStep,
   context: RunContext,

@@ -13,7 +13,7 @@ const formatDnsProbeName = (transport: (typeof dnsTransports)[number]): string =
 
 export interface MachineEndpoints {
   readonly addresses: readonly string[];
-  /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
+  /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
   readonly ports: readonly string[];
 }
 
@@ -45,7 +45,8 @@ export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<R
 }
 
 /**
- * Checks whether the node's other name servers respond. Clients, including apt in every guest, need one while this DNS server restarts.
+ * Checks whether the other name servers that the local node uses are responding. While this DNS server restarts, its clients, including apt
+ * in every guest, need another working name server.
  *
  * @param addresses The addresses of the DNS server that is about to be patched.
  */

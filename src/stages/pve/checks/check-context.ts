@@ -8,9 +8,9 @@ import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 
 export type PreflightScope =
   /**
-   * The checks run before anything is changed. If a run already exists, `run` is its ID and `loans` lists its temporary changes, so that
-   * its own lock and changes are not reported as problems. `only` lists the requested nodes and is empty for all nodes. `refreshed` is true
-   * once all package lists are up to date.
+   * The scope for checks at the start of a run, before anything is changed. If the run already exists, `run` is its ID and `loans` lists
+   * its temporary changes, so that the run's own lock and changes are not reported as problems. `only` lists the nodes that the user
+   * requested; an empty list means all nodes. `refreshed` is true once all package lists are up to date.
    */
   | {
       readonly when: 'start';
@@ -19,13 +19,16 @@ export type PreflightScope =
       readonly only?: readonly string[];
       readonly refreshed?: boolean;
     }
-  /** The checks run just before one node is patched. `loans` lists the run's own temporary changes, which are not reported. */
+  /**
+   * The scope for checks just before one node is patched. `loans` lists the run's own temporary changes, so that they are not reported as
+   * problems.
+   */
   | {
       readonly when: 'before-node';
       readonly node: string;
       readonly run: string;
       readonly loans: readonly TemporaryChange[];
-      /** The node is about to reboot, so guests that may be migrating to it matter too. */
+      /** True if the node is about to reboot. The checks then also consider guests that may be migrating to the node. */
       readonly reboots?: true;
     };
 
@@ -42,9 +45,11 @@ export interface PreflightContext {
   readonly cluster: ClusterState;
   readonly config: Config;
   readonly scope: PreflightScope;
-  /** At the start of a run, all nodes to be patched. Later, only the node that is patched next. */
+  /**
+   * The nodes to check. At the start of a run these are all nodes to be patched; later, the list holds only the node that is patched next.
+   */
   readonly checkedNodes: readonly NodeFacts[];
-  /** The reachable nodes among `checkedNodes`. Only the SSH check reports unreachable ones. */
+  /** The nodes in `checkedNodes` that are reachable. Unreachable nodes are reported only by the SSH check. */
   readonly hosts: readonly ReachableNode[];
   /** All reachable nodes, including those that will not be patched. */
   readonly allHosts: readonly ReachableNode[];
@@ -60,9 +65,9 @@ export interface ReachableNode {
 
 export interface RunOwnedState {
   readonly run?: string;
-  /** The run has put these nodes into HA maintenance mode. */
+  /** The nodes that the run has put into HA maintenance mode. */
   readonly maintenance: readonly string[];
-  /** The run has set Ceph's noout flag on these hosts. */
+  /** The hosts on which the run has set Ceph's `noout` flag. */
   readonly noout: readonly string[];
 }
 
@@ -86,7 +91,7 @@ export function createPreflightContext(cluster: ClusterState, config: Config, sc
   };
 }
 
-/** Builds the finding for a required fact that could not be read. */
+/** Builds the finding that a check reports when it cannot read information that it needs. */
 export function buildUnreadableFactFinding(
   subject: string,
   what: string,
@@ -102,12 +107,15 @@ export function buildUnreadableFactFinding(
   };
 }
 
-/** An obstacle to draining or rebooting a node blocks the run only if the node will be drained or rebooted. */
+/**
+ * Returns the severity of a problem that prevents draining or rebooting a node. The problem blocks the run only if the node will actually
+ * be drained or rebooted; otherwise it is a warning.
+ */
 export function getDrainObstacleSeverity(node: string, context: PreflightContext): 'blocker' | 'warning' {
   return context.willEvacuate(node) ? 'blocker' : 'warning';
 }
 
-/** An unreachable node is still checked if it was meant to be patched. */
+/** Returns whether the checks cover this node. A node that was meant to be patched is covered even if it is unreachable. */
 function isInScope(node: NodeFacts, config: Config, scope: PreflightScope): boolean {
   if (scope.when === 'before-node' && node.name !== scope.node) return false;
   const only = scope.when === 'start' ? (scope.only ?? []) : [];
@@ -116,8 +124,8 @@ function isInScope(node: NodeFacts, config: Config, scope: PreflightScope): bool
 }
 
 /**
- * Predicts whether a node will be drained or rebooted. The answer is yes if its pending packages are unknown. It is also yes for the
- * current node when nothing is left to install: that node has just been patched, and this is the last check before its reboot.
+ * Predicts whether a node will be drained or rebooted. Returns true if the node's pending packages are unknown. Also returns true for the
+ * node currently being patched if it has nothing left to install, because this check then directly precedes the node's reboot.
  */
 function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;

@@ -2,7 +2,10 @@
 import type { ProblemCodeExplanation } from '../../../model/run/finding.ts';
 import type { CheckName } from './preflight.ts';
 
-/** The explanations by check name. `approval` is not a preflight check: it is verified first, and only when the timer starts the run. */
+/**
+ * Maps each check name to its explanation. `approval` is included although it is not a preflight check: the plan's approval is verified
+ * before the checks, and only for runs that the timer starts.
+ */
 export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', ProblemCodeExplanation>> = {
   approval: {
     means:

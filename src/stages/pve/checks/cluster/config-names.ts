@@ -1,6 +1,6 @@
 /**
- * Checks for node names and VMIDs in the configuration that do not exist. After such a typo, the run would touch a machine that was meant
- * to be left alone.
+ * Checks for node names and VMIDs in the configuration that do not exist in the cluster. A mistyped name could make the run change a
+ * machine that the administrator meant to exclude.
  */
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
@@ -47,7 +47,7 @@ export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, co
   ].flat();
 };
 
-/** A policy for a nonexistent guest may be a mistyped VMID. */
+/** Reports guest policies whose VMID does not exist in the cluster, because the VMID may be mistyped. */
 function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, scope: PreflightScope): readonly FindingDraft[] {
   if (!guests.known) return [];
   const existingVmids = new Set(guests.value.map((guest) => String(guest.vmid)));
@@ -60,7 +60,8 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
         `guest ${vmid}`,
         'no VM or container has this VMID',
       ),
-      // All configured VMIDs existed at the start, so this guest was deleted during the run and is not a typo.
+      // All configured VMIDs existed when the run started. A VMID that is missing now belongs to a guest that has been deleted since, so it
+      // is only a warning.
       ...(scope.when === 'before-node' ? { severity: 'warning' as const } : {}),
     }));
 }
@@ -81,7 +82,8 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult 
   const reserve = config.limits.memory_reserve_percent;
   if (sizes.length === 0 || totals.length < nodes.length) return [];
   const [smallest, maxCapacityBytes] = [Math.min(...sizes), Math.max(...totals) * (1 - reserve / 100)];
-  // The configured reserve is blamed only if the guests would fit with the default one. Otherwise the memory check reports them.
+  // The configured memory reserve is reported as the cause only if the smallest guest would fit with the default reserve. Otherwise, the
+  // separate memory check reports the problem.
   if (smallest <= maxCapacityBytes || smallest > Math.max(...totals) * (1 - defaultReservePercent / 100)) return [];
   return {
     severity: 'blocker',

@@ -45,7 +45,7 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
         next: 'finish the upgrade to the new release on all nodes first',
       },
     ];
-  // Once a run has started, the versions differ because the run patches one node at a time.
+  // Different versions are reported only at the start of a run. During a run they are expected, because nodes are patched one at a time.
   if (scope.when === 'start' && new Set(versions.map(({ version }) => version)).size > 1)
     return [
       ...unreadable,

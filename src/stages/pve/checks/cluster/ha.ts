@@ -1,4 +1,7 @@
-/** Checks that the HA manager is responsive and idle. It must not be moving guests already, and it must react when the run asks it to. */
+/**
+ * Checks that the HA manager is responsive and idle. The HA manager must not be moving guests already, and must be able to act on the run's
+ * requests.
+ */
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../../../model/cluster/cluster-state.ts';
 import {
   buildUnreadableFactFinding,
@@ -146,7 +149,8 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
       seen: `the HA manager reports ${state}`,
       next: 'wait until ha-manager status shows it as started or stopped',
     };
-  // A service stays on another node while its original node is in maintenance, and moves back right afterwards.
+  // HA keeps a service on another node while the service's original node is in maintenance mode, and moves the service back as soon as that
+  // mode ends.
   const home = maintenanceNode === undefined ? undefined : ha.nodes[maintenanceNode];
   const isHomeAvailable = home !== undefined && home.state === 'online' && !home.maintenanceRequested;
   if (

@@ -31,7 +31,7 @@ export const checkQuorum: PreflightCheck = (context) => {
       next: 'bring the missing nodes or the quorum device back; pvecm status lists the members',
     };
   if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return describeUnreliableQdevice(quorum.qdevice.seen);
-  // A cluster of one node has no other node that could lose quorum.
+  // Rebooting the only node of a cluster cannot make any other node lose quorum.
   if (context.cluster.nodes.length === 1) return [];
   const losses = context.checkedNodes.flatMap((node) => checkQuorumWithoutNode(node.name, quorum, context));
   return [losses, checkQuorumMargin(quorum, context)].flat();
@@ -115,8 +115,8 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
 }
 
 /**
- * Reports nodes during whose reboot one more failure would break quorum. This is only informational, because it is true of every healthy
- * three-node cluster.
+ * Reports the nodes whose reboot leaves no spare vote, so that a second failure would break quorum. The finding is only informational,
+ * because this applies to every healthy three-node cluster.
  */
 function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: PreflightContext): CheckResult {
   const withoutMargin = checkedNodes.filter((node) => {
@@ -137,7 +137,10 @@ export type VotingNode = Pick<NodeFacts, 'name' | 'votes' | 'online'>;
 
 /** Says whether the other nodes keep quorum when one node goes down. */
 export type QuorumVerdict =
-  /** `spareVotes` is the margin above the threshold. `survivesOneMore` is true if the largest remaining voter could fail as well. */
+  /**
+   * Quorum is kept. `spareVotes` is the number of votes above the quorum threshold. `survivesOneMore` is true if quorum would also survive
+   * the failure of the remaining member with the most votes.
+   */
   | {
       readonly kind: 'yes';
       readonly votesLeft: number;
@@ -149,16 +152,19 @@ export type QuorumVerdict =
   | { readonly kind: 'not-quorate' }
   /** A quorum device is configured, but its vote is unreliable. */
   | { readonly kind: 'qdevice-untrusted'; readonly seen: string }
-  /** `pair` is true for two nodes without a tie-breaker, the only case in which the administrator may accept the loss of quorum. */
+  /**
+   * Quorum would be lost. `pair` is true for a two-node cluster without a tie-breaker, which is the only case in which the administrator
+   * may accept that loss.
+   */
   | { readonly kind: 'loses-quorum'; readonly votesLeft: number; readonly threshold: number; readonly pair: boolean };
 
 /**
- * Applies corosync's rule that quorum needs more than half of the expected votes (`man votequorum`). Call this again just before a reboot,
- * not only during planning.
+ * Determines whether the cluster keeps quorum while one node is down, using corosync's rule that quorum needs more than half of the
+ * expected votes (`man votequorum`). Call this again just before a reboot, not only during planning.
  *
- * @param nodes All nodes of the cluster, including the one that goes down.
- * @param leaving The node that goes down. If it is already offline, no votes are lost.
- * @param device `goes` if the machine that runs the quorum device goes down too.
+ * @param nodes All nodes of the cluster, including the node that goes down.
+ * @param leaving The node that goes down. If that node is already offline, no votes are lost.
+ * @param device Pass `goes` if the machine that runs the quorum device goes down too.
  */
 export function assessQuorumWithoutNode(
   quorum: QuorumFacts,

@@ -35,8 +35,8 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   }
   const { node, run, sinceMs } = lock.value;
   if (run === ownedByRun.run) return [];
-  // Only one run at a time can lock this node's state folder, and this run has done so. A cluster lock that names this node must therefore
-  // have been left by a process that has ended.
+  // Only one run at a time can lock this node's state directory, and this run holds that lock. A cluster lock that names this node must
+  // therefore be a stale lock from a process that has ended.
   if (scope.when === 'start' && ownedByRun.run !== undefined && node === cluster.ownNode) return [];
   return {
     severity: 'blocker',

@@ -38,7 +38,7 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
     seen: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
   });
   const [stalled, accepted] = [withFate('stalled'), withFate('accepted')];
-  // The node's own guests are already listed in the plan.
+  // Guests on the rebooting node itself are left out here, because the plan already lists them as being stopped.
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
   const findings: readonly (FindingDraft | false)[] = [

@@ -18,9 +18,11 @@ import {
 export const checkMemoryCapacity: PreflightCheck = (context) => {
   if (context.cluster.membership.kind === 'lone') return [];
   const moves = planCheckedMoves(context);
-  // The whole run is planned at once, because a guest that does not fit now may fit after another guest has moved.
+  // The migrations of the whole run are planned together, because a guest that does not fit on any node now may fit after another guest has
+  // moved.
   const isSolvable = moves === undefined || moves.kind === 'planned';
-  // `sentTo` is the node that the HA manager would pick. If it is set, that node is the problem, not the cluster's total memory.
+  // `sentTo` is the target node that the HA manager would pick. If it is set, planning failed because of that particular target, not
+  // because the cluster has too little memory in total.
   if (!isSolvable && moves.sentTo !== undefined) return describeFailedPlan(moves, context);
   const perNodeFindings = context.checkedNodes.flatMap((node) =>
     isSolvable && context.willEvacuate(node.name)
@@ -34,14 +36,14 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
 
 type FailedMovePlan = Exclude<MigrationPlanSummary, { kind: 'planned' }>;
 
-/** Plans the moves of the whole run, or only those of the node whose turn is next. */
+/** Plans the guest migrations to check: those of the whole run at its start, or later only those of the next node to be patched. */
 function planCheckedMoves({ cluster, config, scope }: PreflightContext): MigrationPlanSummary | undefined {
   return scope.when === 'start'
     ? buildClusterPlan(cluster, config, scope.only ?? []).moves
     : planNodeEvacuation(scope.node, cluster, config);
 }
 
-/** Describes a planning failure that the per-node memory totals do not explain. */
+/** Builds the finding for a migration plan that failed for a reason other than the total free memory of the other nodes. */
 function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: FailedMovePlan, context: PreflightContext): FindingDraft {
   const targetObstacles = sentTo === undefined ? [] : listHaTargetObstacles(guests[0], sentTo, context);
   if (sentTo !== undefined && targetObstacles.length > 0)
@@ -72,7 +74,7 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
   };
 }
 
-/** Lists the obstacles other than memory on the node that the HA manager would pick. */
+/** Lists the reasons, other than memory, why a guest cannot run on the target node that the HA manager would pick. */
 function listHaTargetObstacles(title: string | undefined, sentTo: string, { cluster, config }: PreflightContext): readonly string[] {
   const guest = cluster.guests.known ? cluster.guests.value.find((candidate) => formatGuestTitle(candidate) === title) : undefined;
   return guest === undefined
@@ -110,7 +112,7 @@ function describeMemoryShortage(
   };
 }
 
-/** A finding names this many nodes or guests and only counts the rest. */
+/** The maximum number of nodes or guests that a finding lists by name. Any others are only counted. */
 const maxListed = 6;
 
 function formatTruncatedList(items: readonly string[], count: number): string {

@@ -54,14 +54,14 @@ export const checkGuestMoves: PreflightCheck = (context) => {
   ];
 };
 
-/** In a small cluster, many guests often cannot migrate for one of these reasons. */
+/** Common reasons why guests cannot migrate. In a small cluster, the same reason often applies to many guests. */
 type SharedCause = 'have local disks' | 'use host devices';
 
 interface UnmovableGuest {
   readonly guest: GuestFacts;
   readonly seen: string;
   readonly cause?: SharedCause;
-  /** The manual alternative to changing the guest's policy. It is absent if a policy change is the only fix. */
+  /** A fix that the administrator can apply instead of changing the guest's policy. It is absent if only a policy change helps. */
   readonly manualFix?: string;
 }
 
@@ -119,7 +119,7 @@ function diagnoseUnmovableGuest(
   const { cluster, config } = context;
   const ownReasons = findReasonsGuestCannotMove(guest, cluster, getMigrationOptions(guest, cluster, config));
   const policy = getGuestPolicy(guest, config);
-  // The guest's own obstacles apply to every target, so they are listed only once.
+  // Problems of the guest itself prevent a migration to any node, so they are listed once instead of once per target node.
   const seen = `${ownReasons.length > 0 ? ownReasons.join('; ') : refused.join('. ')}${policy === 'migrate' ? '' : `; its policy is ${policy}`}`;
   if (ownReasons.length === 0 && lacksDiskSpace === true)
     return { guest, seen, manualFix: 'free up space on that storage, or move its disks to shared storage' };
@@ -127,8 +127,9 @@ function diagnoseUnmovableGuest(
 }
 
 /**
- * Reports HA guests whose local disks would be copied although their policy does not allow it. The HA manager copies disks without asking
- * and ignores replicas when it picks a target, so a replica helps only if every possible target has a recent one.
+ * Reports HA guests whose local disks would be copied to another node although their policy does not allow that. The HA manager copies
+ * disks without asking, and it ignores replicas when it picks a target node. Replication therefore avoids the copy only if every possible
+ * target has a recent replica.
  */
 function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: PreflightContext): readonly FindingDraft[] {
   const { cluster, config } = context;
@@ -162,7 +163,10 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
   });
 }
 
-/** The HA manager picks the node with the highest priority, so an HA rule can steer a guest to its replica. */
+/**
+ * Suggests an HA rule that prefers the nodes with a recent replica of the guest. This works because the HA manager picks the node with the
+ * highest priority.
+ */
 function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightContext): string {
   const fresh = cluster.nodes
     .map(({ name }) => name)
@@ -170,7 +174,7 @@ function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightCo
   return fresh.length === 0 ? '' : `, or let an HA rule or group prefer ${formatList(fresh)}`;
 }
 
-/** An older QEMU may reject a VM that was started with a newer one. */
+/** Reports VMs that can only migrate to nodes with an older QEMU, which may reject a VM that was started with a newer version. */
 function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
   const risky = guests.filter((guest) => {
     const others = cluster.nodes.filter((other) => other.name !== node).map((other) => other.name);
@@ -221,7 +225,10 @@ function findManualFix(guest: GuestFacts, { cluster, config }: PreflightContext)
   return { cause: 'have local disks', manualFix: 'move the disks to shared storage' };
 }
 
-/** If a device is marked optional and the target lacks it, the container starts without it and reports no error. */
+/**
+ * Reports containers with an optional device that another node lacks. On that node, the container would start without the device and report
+ * no error.
+ */
 function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
   const affected = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingOptionalPaths(guest, target, cluster).length > 0)) return [];
@@ -243,7 +250,10 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
   };
 }
 
-/** Reports VMs whose target node lacks a file that is read only at startup. Such a VM can be live-migrated, but cannot be started there. */
+/**
+ * Reports VMs that need a file at startup which their target node lacks. Such a VM can be live-migrated to that node, but cannot be started
+ * there.
+ */
 function checkFilesNeededAtStart(
   guests: readonly GuestFacts[],
   node: string,

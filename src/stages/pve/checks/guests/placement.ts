@@ -1,11 +1,12 @@
-/** Computes where the guests of a node would be migrated now. The migration check and the memory check share the result. */
+/** Computes the target node of each guest if its node were drained now. The migration check and the memory check share the result. */
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { placeGuests, type GuestPlacementResult } from '../../placement/targets.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
 
-// Placement is the most expensive part of the checks, and two checks need it. The cache never changes a result.
+// The placement of guests is cached, because two checks need it and it is expensive to compute. The cache only saves time and never changes
+// a result.
 const placementCache = new WeakMap<PreflightContext, Map<string, GuestPlacementResult>>();
 
 export function getGuestPlacementForDrain(node: string, context: PreflightContext): GuestPlacementResult {
@@ -30,7 +31,8 @@ export function listGuestsToMigrate(node: string, { cluster, config }: Preflight
 function computePlacement(node: string, context: PreflightContext): GuestPlacementResult {
   const { cluster, config } = context;
   const guests = listGuestsToMigrate(node, context);
-  // A drain also tries nodes with an older QEMU. If that migration fails, the guest keeps running on its node.
+  // Nodes with an older QEMU are allowed as targets, because a real drain also tries them. If such a migration fails, the guest keeps
+  // running on its current node.
   return placeGuests(guests, cluster, config, { olderTargets: 'allow' });
 }
 

@@ -17,7 +17,10 @@ const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one
   leave: ['let it go down with its node', 'let them go down with their node'],
 };
 
-/** Returns one fix for each of the given policies under which none of these guests would block the run. */
+/**
+ * Suggests policy changes for these guests. A candidate policy is suggested only if none of the guests would block the run under that
+ * policy.
+ */
 export function suggestGuestPolicyFixes(
   policies: readonly Exclude<GuestPolicy, 'block'>[],
   guests: readonly GuestFacts[],
@@ -31,9 +34,9 @@ export function suggestGuestPolicyFixes(
 }
 
 /**
- * Builds the fix that gives these guests a policy.
+ * Builds a suggested configuration change that assigns a policy to these guests.
  *
- * @param keys The keys below `guests` to set. By default there is one for each guest.
+ * @param keys The configuration keys to set in the `guests` section. By default, there is one key for each guest.
  */
 export function buildGuestPolicyFix(
   how: string,
@@ -55,8 +58,9 @@ function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
 }
 
 /**
- * Returns whether to suggest changing `guests.default` instead of one key per guest. That is the better fix if no other running guest can
- * leave its node under its current policy either, and it also covers future guests.
+ * Returns whether to suggest changing `guests.default` instead of adding one key per guest. Changing the default is better if all other
+ * running guests are also unable to leave their nodes under their current policies. A new default also covers guests that are created
+ * later.
  */
 function shouldChangeDefault(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
   if (guests.length === 1 || !cluster.guests.known || isSetInConfigFile(config, ['guests', 'default'])) return false;

@@ -1,4 +1,7 @@
-/** Checks that no guest prevents its node from rebooting, either because of its policy or because there is no other node. */
+/**
+ * Checks that no guest prevents its node from rebooting. A guest can do so because of its policy, or because there is no other node to
+ * migrate it to.
+ */
 import { formatList } from '../../../../model/text/format.ts';
 import type { Config } from '../../../../config/schema.ts';
 import { formatFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
@@ -64,8 +67,8 @@ function formatPolicySource(guest: GuestFacts, config: Config): string {
 }
 
 /**
- * A standalone node cannot migrate guests. They are shut down if their policy allows it; otherwise the reboot is left to the
- * administrator.
+ * Checks the guests of a standalone node, which has no other node to migrate them to. The guests are shut down if their policies allow it;
+ * otherwise the administrator must reboot the node manually.
  */
 function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): readonly FindingDraft[] {
   if (config.reboot === 'never') return [];

@@ -5,7 +5,10 @@ import { listCurrentRebootReasons, predictRebootReasons, findNewKernel } from '.
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { forecastKernelTrial, type KernelTrialForecast } from '../../plan/kernel-trial.ts';
 
-/** Reports unreadable facts that are needed to decide whether a node must reboot and to verify that it did. */
+/**
+ * Reports nodes whose boot ID, kernel versions or reboot-required flag cannot be read. proxroll needs these to decide whether a node must
+ * reboot and to verify the reboot afterwards.
+ */
 export const checkBootStateIsReadable: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => [
     ...(facts.bootId.known
@@ -24,11 +27,12 @@ export const checkBootLoader: PreflightCheck = (context) => listBootFindings(con
 export const checkNextBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
 
 function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightContext): readonly BootFinding[] {
-  // Nothing more is installed just before the reboot, so pending packages are ignored.
+  // Pending packages are ignored when the reboot is imminent, because they will not be installed before that reboot.
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   return hosts.flatMap(({ node, facts }) => {
     const pending = facts.pending.known && !isImminent ? facts.pending.value : emptyPackageSet;
-    // While a new kernel is being tested, the running kernel is pinned as the fallback, but the next boot uses the new one.
+    // During a trial boot of a new kernel, the running kernel is pinned as the fallback. The next boot nevertheless uses the new kernel, so
+    // the new kernel is the one to check.
     const [trial] = (scope.loans ?? []).flatMap((change) =>
       change.kind === 'kernel-trial' && change.node === node ? [change.kernel] : [],
     );

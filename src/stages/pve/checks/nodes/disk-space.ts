@@ -35,8 +35,8 @@ export const checkAptCacheSpace: PreflightCheck = ({ hosts, scope }) =>
   hosts.filter((host) => mayInstallPackages(host, scope)).flatMap(checkDownloadSpace);
 
 /**
- * Disk space matters only while packages remain to be installed; a reboot needs none. At the start of a run every node counts, because
- * refreshing the package lists may still find updates.
+ * Returns whether packages may still be installed on the node, which is the only case in which its disk space matters. At the start of a
+ * run this is true of every node, because refreshing the package lists may reveal updates.
  */
 function mayInstallPackages({ facts }: ReachableNode, scope: PreflightScope): boolean {
   return scope.when === 'start' || !facts.pending.known || !isEmptyPackageSet(facts.pending.value);

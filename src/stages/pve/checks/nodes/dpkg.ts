@@ -15,7 +15,7 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
       severity: 'blocker',
       subject: node,
       what: `dpkg on ${node} was interrupted`,
-      // The first lines of the audit are only an introductory sentence, so the package names are preferred.
+      // The message lists the package names where possible, because the first lines of `dpkg --audit` are only an introduction.
       seen:
         listPackagesInDpkgAudit(dpkgAudit.value).length > 0
           ? `not fully installed: ${formatList(listPackagesInDpkgAudit(dpkgAudit.value))}`
@@ -25,8 +25,9 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
   });
 
 /**
- * Reports that another program is running dpkg. That program normally finishes by itself, so this is only a warning at first. Once the run
- * has refreshed the package lists it is a blocker, because pending and broken packages are unknown until dpkg is done.
+ * Builds the finding for a node on which another program is running dpkg. At first this is only a warning, because that program normally
+ * finishes by itself. After the package lists have been refreshed, the finding blocks the run, because pending and broken packages cannot
+ * be determined until dpkg is done.
  */
 function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): FindingDraft {
   const isBlocking = scope.when === 'before-node' || scope.refreshed === true;
@@ -36,8 +37,8 @@ function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): F
     what: `another program is changing packages on ${node}`,
     seen: `the dpkg database is locked; still being installed: ${formatList(listPackagesInDpkgAudit(audit)) || 'unnamed packages'}`,
     next: `wait until it has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
-    // `passes` lets the run wait for the blocker to clear. Just before a node is patched the run waits only briefly, because the other
-    // program may be changing the packages that were planned.
+    // `passes` marks the problem as temporary, so that the run waits for it to clear. The flag is not set just before a node is patched. At
+    // that point the run waits only briefly, because the other program may be changing the packages in the plan.
     ...(scope.when === 'start' ? { passes: true } : {}),
   };
 }

@@ -23,8 +23,8 @@ function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): C
 }
 
 /**
- * Checks that all nodes would get the same package versions, which may not be so if a repository changed while their package lists were
- * being refreshed. The check runs only after a refresh, because stale lists differ anyway.
+ * Checks that all nodes would get the same package versions. The versions can differ if a repository changed while the nodes were
+ * refreshing their package lists. The check runs only after a refresh, because stale lists are expected to differ.
  */
 function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
   const versions = new Map<string, Map<string, string[]>>();
@@ -83,7 +83,7 @@ function reportIfAny(names: readonly string[], finding: FindingDraft): readonly 
   return names.length === 0 ? [] : [finding];
 }
 
-/** apt downgrades a package only if an older version is pinned. */
+/** Reports packages that apt would downgrade. This happens only if an older version is pinned. */
 function checkDowngrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
   const older = facts.pending.known ? findDowngrades(facts.pending.value) : [];
   return reportIfAny(

@@ -88,8 +88,8 @@ function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly 
 }
 
 /**
- * Blocks on repositories without a valid signature, because their packages can be tampered with in transit. apt uses such a repository only
- * if it has been configured to allow that.
+ * Blocks the run if a repository has no valid signature, because its packages could be tampered with in transit. apt uses such a repository
+ * only if it has been configured to accept unsigned repositories.
  */
 function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
   const untrusted = rows.filter((row) => row.trusted === false);
@@ -103,7 +103,10 @@ function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts
   };
 }
 
-/** Compares a node with the local node, or else with the first reachable node, so that a deviating node is reported only once. */
+/**
+ * Compares a node's repositories with those of a reference node: the local node if it is reachable, otherwise the first reachable node.
+ * Using a single reference means that a node that differs is reported only once.
+ */
 function compareWithReferenceNode(
   { node, facts }: ReachableNode,
   rows: readonly RepositoryFacts[],
@@ -169,8 +172,9 @@ function formatDifference({ extra, missing }: SetDifference, here: string, there
 }
 
 /**
- * Lists the suites that supply system packages. Third-party suites are ignored, and so are backports, from which apt installs only on
- * request (`NotAutomatic` in the Release file). A suite of the node's own release counts whatever its URL is, because it may be a mirror.
+ * Lists the apt suites that supply system packages. Third-party suites are ignored. Backports are ignored too, because apt installs from
+ * them only on request (`NotAutomatic` in the Release file). A suite named after the node's Debian release is included regardless of its
+ * URL, because the URL may point to a mirror.
  */
 function listSystemSuites(rows: readonly RepositoryFacts[], nodeRelease: string | undefined): ReadonlySet<string> {
   const isSystemSuite = (row: RepositoryFacts) => {
@@ -181,7 +185,7 @@ function listSystemSuites(rows: readonly RepositoryFacts[], nodeRelease: string 
   return new Set(rows.filter(isSystemSuite).map(resolveSuite));
 }
 
-/** The proxroll repository is ignored, because proxroll is installed on only one node. */
+/** Lists the suites and components that a node uses. The repository of proxroll itself is left out, because only one node needs it. */
 function listComponents(rows: readonly RepositoryFacts[]): ReadonlySet<string> {
   return new Set(rows.filter(({ origin }) => origin !== 'proxroll').map((row) => `${resolveSuite(row)} ${row.component}`));
 }
@@ -202,8 +206,8 @@ function stripPocket(suite: string): string {
 }
 
 /**
- * Returns whether a repository is from neither Debian nor Proxmox. The Release file decides; the URL is used only if apt has not fetched
- * that file yet.
+ * Returns whether a repository belongs to a third party, meaning neither Debian nor Proxmox. The answer is based on the origin in the
+ * repository's Release file, or on its URL if apt has not fetched that file yet.
  */
 function isThirdParty(row: RepositoryFacts): boolean {
   // Debian and Proxmox always set an origin, so a Release file without one belongs to a third party.
