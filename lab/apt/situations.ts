@@ -202,7 +202,7 @@ async function verifyPackageRemoval(fixture: AptFixture): Promise<readonly Verdi
   const result = await runServiceOnAptNode(fixture);
   const found = await verifyAptOutcome(fixture, 'a set that removes a package', result, {
     phase: 'blocked',
-    says: /would remove 1 package without your permission.*lab-tool/,
+    says: /would remove 1 package not listed in allow_removals.*lab-tool/,
     versions: { 'lab-tool': '1.0+round1' },
   });
   await writeAptFixtureConfig(fixture, ['allow_removals: [lab-tool]']);

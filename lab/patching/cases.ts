@@ -55,7 +55,7 @@ export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
     mended: `rm ${failingPackagesFile}`,
     first: { release: 'v1', boots: 2 },
     second: { release: 'v2', boots: 3 },
-    told: /mail.*shop.*it was rolled back to its snapshot/,
+    told: /mail.*shop.*the guest was rolled back to its snapshot/,
     short: true,
   },
   140: {
@@ -64,7 +64,7 @@ export const guestPatchingCases: Readonly<Record<number, GuestPatchingCase>> = {
     mended: `rm ${shopStaysDownFile}`,
     first: { release: 'v1', boots: 2 },
     second: { release: 'v2', boots: 2 },
-    told: /till.*shop\.service is not running.*it was rolled back to its snapshot/,
+    told: /till.*shop\.service is not running.*the guest was rolled back to its snapshot/,
   },
   150: {
     spec: ct('pve1', 'full'),

@@ -82,7 +82,7 @@ test('on a single node run must offer to shut its guests down, so that it is reb
   assert.equal((await service.calls(['run'], asked)).exit, 0);
   assert.match(
     asked.out.written.replaceAll(/\s+/g, ' '),
-    /You would have to reboot pve1 yourself: there is no other node for vm 101 \(home\) and ct 120 \(dns\)\. proxroll can shut them down while their node reboots: each is then down for about 5 to 10 min\./,
+    /pve1 would have to be rebooted manually: there is no other node that could host vm 101 \(home\) and ct 120 \(dns\)\. proxroll can shut them down while their node reboots: each is then down for about 5 to 10 min\./,
   );
   assert.match(asked.out.written, /\nReady: 1 node, 11 packages, 1 reboot, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);

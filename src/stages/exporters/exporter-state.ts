@@ -186,7 +186,7 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
   if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
   if (answer.status === 0) return `the exporter does not respond on ${where}`;
   if (answer.status !== 200) return `the exporter returns HTTP ${answer.status} on ${where}`;
-  return answer.isExpectedExporter ? undefined : `the program that responds on ${where} is not this exporter`;
+  return answer.isExpectedExporter ? undefined : `the program that responds on ${where} is not the expected exporter`;
 }
 
 /** Debian's node exporter reads this folder by default, as observed on an installed package. */
@@ -228,9 +228,12 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
   const where = `exporters.${kind}.listen`;
   const addressList = ownAddresses.length === 0 ? 'none except loopback' : ownAddresses.join(', ');
   if (isIP(at) === 0)
-    return { why: `the machine has no address in ${at}, which ${where} requires; its addresses: ${addressList}`, lift: `correct ${where}` };
+    return {
+      why: `the machine has no address in ${at}, the subnet set in ${where}; its addresses are: ${addressList}`,
+      lift: `correct ${where}`,
+    };
   return {
-    why: `${at} from ${where} is not an address of this machine; its addresses: ${addressList}`,
+    why: `${at} from ${where} is not an address of this machine; its addresses are: ${addressList}`,
     lift: `specify a subnet instead of a single address, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };
 }

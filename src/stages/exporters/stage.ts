@@ -93,7 +93,7 @@ async function discoverExporter(
     const { family, name: called } = system.value;
     if (!family.includes('debian'))
       return {
-        why: `it runs ${called}, and exporters can only be installed on Debian-based systems`,
+        why: `it runs ${called}, but proxroll can only install exporters on Debian-based systems`,
         lift: 'install the exporter by hand',
       };
     const appliance = detectAppliance(system.value, marks.known ? marks.value : []);
@@ -167,7 +167,7 @@ function planExporter(
     wave,
     steps: [
       ...(isNew ? [step('refresh', 'refreshing the package lists'), step('install', 'the exporter is not installed yet')] : []),
-      step('settings', `configuring it to listen on ${formatExporterListenAddress(id.kind, id.flags, state)}`),
+      step('settings', `configuring the exporter to listen on ${formatExporterListenAddress(id.kind, id.flags, state)}`),
       step('prove', 'checking that the exporter responds'),
       ...(hasPrometheus ? [step('scrape', 'checking that Prometheus scrapes the exporter')] : []),
     ],
@@ -229,7 +229,7 @@ export const exportersStage: MachineStage = {
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
-    return hasFailed ? `${on ?? ''} failed earlier in this run; next: fix it, then: proxroll run --stage ${name}` : undefined;
+    return hasFailed ? `${on ?? ''} failed earlier in this run; next: fix that machine, then: proxroll run --stage ${name}` : undefined;
   },
   undo: (step, failure, context) => planExporterUndo(step, failure, context, steps),
 };

@@ -71,7 +71,8 @@ export function getGuestSkipReason(
       lift: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
     };
   const tag = tags.find((candidate) => neverPatchTags.includes(candidate));
-  if (tag !== undefined) return { why: `its tag ${tag} is listed in guests.never_patch_tags`, lift: 'remove that tag' };
+  if (tag !== undefined)
+    return { why: `the guest has the tag ${tag}, which is listed in guests.never_patch_tags`, lift: 'remove the tag from the guest' };
   if (guest.template) return { why: 'the guest is a template', lift: `remove it from ${configKey}` };
   return getNotRunningSkipReason(guest);
 }

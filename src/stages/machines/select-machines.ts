@@ -24,7 +24,7 @@ export function selectMachinesToPatch(
       else
         skipped.push({
           subject: name,
-          why: `${node} is a node of this cluster, so it is already patched with the nodes`,
+          why: `${node} is a node of this cluster, so it is patched with the other nodes instead`,
           lift: `remove ${configKey} from the configuration`,
         });
       continue;

@@ -49,7 +49,7 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
         throw new PauseError('reboot.refused', {
           what: `${step.node} was not restarted, because it might be unreachable afterwards`,
           seen: `udev would rename the network interface ${lost.join(', ')}`,
-          next: 'fix its network configuration, and restart it by hand',
+          next: "fix the machine's network configuration, then restart the machine manually",
         });
       await restart.run(step, memo, context);
     },

@@ -237,7 +237,7 @@ async function planStage(
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
     why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but ${by} also claims that address`,
-    lift: `set the address on the machine that serves those disks: machines.NAME.host: ${address}`,
+    lift: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }
 
@@ -251,15 +251,15 @@ function findHostedDisksObstacle(
   cluster: ClusterState,
 ): SkipReason | undefined {
   if (guests.length === 0) return undefined;
-  const why = `it stores the disks of ${formatGuestList(guests.map(formatGuestTitle))}, which must keep running`;
+  const why = `this machine stores the disks of ${formatGuestList(guests.map(formatGuestTitle))}, which must keep running`;
   const allow = 'allow those guests to be shut down with guests.by_vmid: { VMID: shutdown }';
-  if (stopsGuests === undefined) return { why, lift: `list it under machines instead of guests.patch, and ${allow}` };
+  if (stopsGuests === undefined) return { why, lift: `move its configuration entry from guests.patch to machines, and ${allow}` };
   if (!stopsGuests) return { why, lift: `${allow}, or patch the machine by hand` };
   for (const guest of guests) {
     const consumers = listStorageConsumers(guestToMachineIdentity(guest), cluster).map(formatGuestTitle);
     if (consumers.length > 0)
       return {
-        why: `it stores the disks of ${formatGuestTitle(guest)}, which serves the disks of ${formatGuestList(consumers)}`,
+        why: `this machine stores the disks of ${formatGuestTitle(guest)}, which in turn serves the disks of ${formatGuestList(consumers)}`,
         lift: `shut down ${formatGuestList(consumers)} before the run, or patch the machine by hand`,
       };
   }

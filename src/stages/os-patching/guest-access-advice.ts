@@ -16,9 +16,9 @@ export function suggestGuestAccessFix(
   return undefined;
 }
 
-export const noSystemdFix = 'if it is an application container, recreate it from a newer image; otherwise patch it by hand';
+export const noSystemdFix = 'if this is an application container, recreate it from a newer image; otherwise patch it manually';
 
-export const useSshFix = 'add an SSH login for it to the configuration: ssh: USER@ADDRESS';
+export const useSshFix = 'add an SSH login for this guest to the configuration: ssh: USER@ADDRESS';
 
 /**
  * Detects that SELinux has denied a command run through the guest agent. The policy does not allow the agent to run dnf or rpm. Source: the

@@ -154,13 +154,13 @@ async function inspectReachableMachine(
   if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
   if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
     return skipMachine(
-      `upgrade: security is not possible, because ${nonApt.tool} does not mark security updates`,
-      'patch it by hand, or set upgrade: full',
+      `the setting upgrade: security is not supported, because ${nonApt.tool} does not identify security updates`,
+      'patch the machine manually, or set upgrade: full',
       system,
     );
   const { listeners, addresses, settings, available, runsSystemd, marks: _, ...required } = results;
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
-    return skipMachine('it does not run systemd, which proxroll needs to upgrade it', noSystemdFix, system);
+    return skipMachine('the machine does not run systemd, which proxroll requires for upgrades', noSystemdFix, system);
   const facts = combineQueryResults(
     nonApt === undefined ? required : { ...required, ...(await queryNonAptPackages(nonApt, host, { ports, config })) },
   );
@@ -170,7 +170,11 @@ async function inspectReachableMachine(
   // apt may report conflicts during that installation, and then no plan can be made.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
   if (!facts.known && isBusy)
-    return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait for that to finish, then: proxroll run', system);
+    return skipMachine(
+      describeRunningInstall(valueOrDefault(results.audit, '')),
+      'wait for the installation to finish, then: proxroll run',
+      system,
+    );
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
     return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
@@ -245,11 +249,14 @@ function findSkipReason(
   if (release !== undefined)
     return {
       why: `the upgrade would switch to a different release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
-      lift: 'point its repositories back to its current release, or upgrade it by hand',
+      lift: 'point the repositories back to the installed release, or upgrade the machine manually',
     };
   const removed = findUnexpectedRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
-    return { why: `the upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or add those packages to allow_removals' };
+    return {
+      why: `the upgrade would remove ${removed.join(', ')}`,
+      lift: 'upgrade the machine manually, or add those packages to allow_removals',
+    };
   return findFullBootPartition(fileSystems, pending, kernels, limits);
 }
 
@@ -264,7 +271,7 @@ function findApplianceMismatch(wanted: Appliance | undefined, detected: string |
   if (wanted !== undefined)
     return {
       why: `it is ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
-      lift: 'correct the kind setting of its entry under machines',
+      lift: 'correct the kind setting for this machine in the machines section of the configuration',
     };
   const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === detected) ?? [];
   const lift = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
@@ -272,7 +279,11 @@ function findApplianceMismatch(wanted: Appliance | undefined, detected: string |
 }
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
-  const unsupported = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it with its own tools', system);
+  const unsupported = skipMachine(
+    `it runs ${system.name}, which proxroll cannot patch`,
+    'patch the machine with its own update tools',
+    system,
+  );
   const counted = unpatchableLinuxDistributions.find(({ family }) => system.family.includes(family));
   if (counted === undefined) return unsupported;
   const { waiting } = await runQueries(hostShell, { waiting: counted.query });

@@ -167,7 +167,7 @@ export function planMachinePatching(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
-    ...(needed.length === 0 ? [] : [`patched on its own, because ${needed.join(', ')}`]),
+    ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),
     ...(isUnattended
       ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
@@ -197,7 +197,7 @@ export function planMachinePatching(
     ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
     ...(mayRollBack ? { mayRollBack } : {}),
     ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('required by the upgrade') } : {}),
-    precheck: step('precheck', "checking the guest, whose restart will wait for its node's reboot"),
+    precheck: step('precheck', "checking the guest's health; its restart is postponed until its node reboots"),
     steps: [
       step('look', 'recording the running services'),
       ...(tool === 'apt' && !isEmptyPackageSet(pending)
@@ -227,7 +227,9 @@ export function planMachinePatching(
       ...(isEmptyPackageSet(pending) ? [] : [packages]),
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
       ...(skipsRestart && due.length > 0
-        ? [`no restart, although one is due (${due.join('; ')}): ${isLeftToHa ? 'HA manages this container' : 'reboot is set to never'}`]
+        ? [
+            `a restart is needed but will be skipped (${due.join('; ')}): ${isLeftToHa ? 'HA manages this container' : 'reboot is set to never'}`,
+          ]
         : []),
     ],
     ...(isLeftToHa ? { getsWithNode: [...(isEmptyPackageSet(pending) ? [] : [packages]), `restart (${due.join('; ')})`] } : {}),

@@ -15,7 +15,7 @@ test('every code of a check, a pause and an exit must be explained, and none may
 test('explain must say what a code means and how to fix it', async () => {
   const { exit, out } = await runFakeCli(['explain', 'root-space']);
   assert.equal(exit, 0);
-  assert.match(out, /^The root file system is fuller than limits\.root_used_percent\.[^]*\n\nfix: Free up space/);
+  assert.match(out, /^Usage of the root file system exceeds limits\.root_used_percent\.[^]*\n\nfix: Free up space/);
 });
 
 test('explain without a code must list all of them', async () => {

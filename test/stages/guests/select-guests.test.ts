@@ -62,8 +62,8 @@ test('selects guests by patch_tags and excludes them by never_patch_tags', () =>
   assert.deepEqual(
     found.left.map(({ subject, why }) => [subject, why]),
     [
-      ['vm 102 (db)', 'its tag by-hand is listed in guests.never_patch_tags'],
-      ['vm 103 (mail)', 'its tag by-hand is listed in guests.never_patch_tags'],
+      ['vm 102 (db)', 'the guest has the tag by-hand, which is listed in guests.never_patch_tags'],
+      ['vm 103 (mail)', 'the guest has the tag by-hand, which is listed in guests.never_patch_tags'],
     ],
   );
 });

@@ -69,7 +69,7 @@ test('needs a restart for packages installed since boot, except for a kernel in 
 const closed: readonly (readonly [said: string, lift: RegExp])[] = [
   ['No QEMU guest agent configured', /^on pve2: qm set 120 --agent 1;/],
   ['QEMU guest agent is not running', /systemctl start qemu-guest-agent/],
-  ['Agent error: Command guest-exec has been disabled', /^add an SSH login for it to the configuration: ssh: USER@ADDRESS;/],
+  ['Agent error: Command guest-exec has been disabled', /^add an SSH login for this guest to the configuration: ssh: USER@ADDRESS;/],
 ];
 for (const [said, lift] of closed)
   test(`where nobody gets in, what would let us in must be said: ${said}`, () => {

@@ -43,7 +43,7 @@ export function planExporterUndo(
       },
     ],
     undone: isNew
-      ? `the exporter stays installed but was disabled; next: ${reason.next}`
+      ? `the exporter was disabled but is still installed; next: ${reason.next}`
       : `the previous settings were restored; next: ${reason.next}`,
   };
 }

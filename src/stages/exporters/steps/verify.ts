@@ -45,7 +45,9 @@ export const verifyExporterHandler: MachineStepHandler = {
     const problem = findExporterProblem(id, state);
     const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
     if (problem === undefined)
-      return unchangedMs >= stableForMs ? { yes: true } : { yes: false, seen: 'the exporter responds; checking that it stays up' };
+      return unchangedMs >= stableForMs
+        ? { yes: true }
+        : { yes: false, seen: 'the exporter is responding; checking that it keeps running' };
     // Waiting is pointless for a service in the `failed` state, because systemd will not restart it.
     if (state.service.is !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
     throw new PauseError('rejoin.deadline', {

@@ -57,16 +57,17 @@ export const applyOmvSettingsHandler = defineMachineStep(
       const { ours, theirs, network } = await readPendingModules(step, context);
       if (job.kind === 'failed')
         throw new PauseError('upgrade.incomplete', {
-          what: `the settings of ${ours.join(', ')} could not be applied on ${step.node}`,
+          what: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
           seen: job.cause,
           next: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
         });
-      if (ours.length > 0) return { yes: false, seen: `the settings of ${ours.join(', ')} have not been applied yet`, again: true };
+      if (ours.length > 0)
+        return { yes: false, seen: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
       if (theirs.length > 0)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the settings of ${theirs.join(', ')} had pending changes before the upgrade, so they were not applied`,
+          what: `the OpenMediaVault settings for ${theirs.join(', ')} were not applied, because they already had pending changes before the upgrade`,
           next: 'review and apply the pending changes in the OpenMediaVault web interface',
         });
       if (network.length > 0)

@@ -90,7 +90,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         throw new PauseError('check.blocked', {
           what: `${title} did not shut down, so ${step.node} was not patched`,
           seen: job.cause,
-          next: `shut it down by hand on ${node}; then: proxroll run`,
+          next: `shut the guest down manually on ${node}; then: proxroll run`,
         });
       }
       const up = guests.filter(({ isDown }) => !isDown).map(({ title }) => title);
@@ -101,7 +101,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'check.blocked',
       (node) => `guests with disks on ${node} did not shut down in time`,
-      'shut them down by hand; then: proxroll run',
+      'shut those guests down manually; then: proxroll run',
     ),
   },
 );
@@ -131,7 +131,7 @@ export const startDependentGuestsHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'rejoin.deadline',
       (node) => `guests with disks on ${node} have not started`,
-      'start them by hand; proxroll loans lists them',
+      'start those guests manually; to list them, run: proxroll loans',
     ),
   },
 );

@@ -45,7 +45,7 @@ export const bringServerOnlineHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'rejoin.deadline',
       (node) => `${node} is still offline`,
-      'bring it online by hand; proxroll loans shows the commands',
+      'bring the server online manually; to see the commands, run: proxroll loans',
     ),
   },
 );

@@ -55,7 +55,7 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   throw new PauseError('check.blocked', {
     what: `${step.node} was not rolled back automatically`,
     seen: refusalTexts[decision.reason],
-    next: 'repair the guest, or roll it back by hand',
+    next: 'repair the guest, or roll it back manually',
   });
 }
 

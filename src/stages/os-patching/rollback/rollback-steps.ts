@@ -68,7 +68,7 @@ export function planGuestRollback(
       buildStep('prove', 'checking that all services are back'),
       drop,
     ],
-    undone: `it was rolled back to its snapshot and works again; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
+    undone: `the guest was rolled back to its snapshot and works again; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
   };
 }
 
@@ -133,7 +133,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
     satisfied: async (step, tool, context) => {
       assertGuestJobNotFailed(tool, 'rejoin.deadline', {
         what: `${step.node} could not be rolled back to its snapshot`,
-        next: 'check its task log in Proxmox VE',
+        next: "check the guest's task log in Proxmox VE",
       });
       const name = getRollbackSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
@@ -151,7 +151,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
     onTimeout: pauseOnTimeout(
       'rejoin.deadline',
       (node) => `the rollback of ${node} did not finish in time`,
-      'check its task log in Proxmox VE',
+      "check the guest's task log in Proxmox VE",
     ),
   },
 );
@@ -164,7 +164,10 @@ export const startAfterRollbackHandler = defineGuestJobStep(
     },
     satisfied: async (step, tool, context) => {
       const { hostShell, guest } = tool;
-      assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} failed to start`, next: 'check its task log in Proxmox VE' });
+      assertGuestJobNotFailed(tool, 'rejoin.deadline', {
+        what: `${step.node} failed to start`,
+        next: "check the guest's task log in Proxmox VE",
+      });
       if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'the guest is stopped', again: true };
       await context.record({ type: 'loan.returned', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
       return { yes: true, detail: `on ${hostShell.host.name}` };

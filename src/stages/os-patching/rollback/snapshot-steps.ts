@@ -60,7 +60,7 @@ export const takeSnapshotHandler = defineGuestJobStep(
     onTimeout: pauseOnTimeout(
       'protect.failed',
       (node) => `the snapshot of ${node} did not finish in time`,
-      'check its task log in Proxmox VE',
+      "check the guest's task log in Proxmox VE",
     ),
   },
 );
@@ -96,7 +96,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
     onTimeout: pauseOnTimeout(
       'clean-up.failed',
       (node) => `the snapshot of ${node} was not deleted in time`,
-      'check its task log in Proxmox VE',
+      "check the guest's task log in Proxmox VE",
     ),
   },
 );

@@ -32,7 +32,7 @@ export async function classifyGuestStartFailure(
   return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
     what: `${step.node} was shut down for its restart and failed to start again`,
     seen: cause,
-    next: `check its task log in Proxmox VE, and start it by hand on ${hostShell.host.name}`,
+    next: `check the task log in Proxmox VE, then start the guest manually on ${hostShell.host.name}`,
   });
 }
 

@@ -57,7 +57,7 @@ export const downloadMachinePackagesHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'fetch.failed',
       (node) => `the packages for ${node} could not be downloaded, so nothing was changed`,
-      'on the machine: apt-get --download-only dist-upgrade, and fix what it reports; then: proxroll run',
+      'run apt-get --download-only dist-upgrade on the machine and fix any errors; then: proxroll run',
     ),
   },
 );

@@ -116,7 +116,7 @@ async function handleShutdownTimeout(
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     if (start.kind === 'failed') throw await classifyGuestStartFailure(step, start, context);
     await requestGuestStart(hostShell, unit, guest);
-    return { yes: false, seen: 'the guest shut down late and is being started' };
+    return { yes: false, seen: 'the guest was slow to shut down and is now being started again' };
   }
   if (upS * 1000 < getStepElapsedMs(step, context)) {
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
@@ -127,7 +127,7 @@ async function handleShutdownTimeout(
   throw new PauseError('reboot.refused', {
     what: `${step.node} could not be restarted`,
     seen: cause,
-    next: `check whether it is running, and restart it by hand on ${hostShell.host.name}`,
+    next: `check whether the guest is running, then restart it manually on ${hostShell.host.name}`,
   });
 }
 

@@ -102,7 +102,7 @@ const failTurn: OnDifference = (step, difference) => {
  */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
-  return { yes: true, detail: `${describeDamage(difference)}, so it is restarted now instead of with its node` };
+  return { yes: true, detail: `${describeDamage(difference)}, so the guest is restarted now instead of when its node reboots` };
 };
 
 function describeDamage({ regressions: worse, beyondRollback: notUndone }: MachineBaselineDifference): string {
@@ -149,7 +149,7 @@ const compareWithBaseline = (extra: ExtraMachineBaselineChecks, onDifference: On
 
 async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
-  const what = `these items are not set to start at boot and did not come back: ${gone.join('; ')}`;
+  const what = `the following did not come back, but are not configured to start at boot: ${gone.join('; ')}`;
   await context.record({ type: 'warned', subject: node, what, next: 'start them by hand if you need them' });
 }
 

@@ -30,7 +30,7 @@ export function getMachineRecoveryTarget({ node, steps: [step] }: MachinePlan, c
       return [
         { name: shellProbe, ...(start.known ? {} : { failure: start.why }) },
         ...services.map((name) =>
-          answers.includes(name) ? { name } : { name, failure: 'it responded before the run but no longer does' },
+          answers.includes(name) ? { name } : { name, failure: 'the service responded before the run but no longer does' },
         ),
       ];
     },

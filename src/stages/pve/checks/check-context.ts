@@ -103,7 +103,7 @@ export function buildUnreadableFactFinding(
     subject,
     what,
     seen: why,
-    next: `find out why on ${subject === 'cluster' ? 'this node' : subject}, then: proxroll check`,
+    next: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then: proxroll check`,
   };
 }
 

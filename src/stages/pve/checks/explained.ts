@@ -9,12 +9,12 @@ import type { CheckName } from './preflight.ts';
 export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', ProblemCodeExplanation>> = {
   approval: {
     means:
-      'The timer runs only approved plans (`timer: approved-plans`). This plan has not been approved, or the cluster has changed since it was.',
+      'The timer runs only approved plans (`timer: approved-plans`). This plan has not been approved, or the cluster has changed since the approval.',
     fix: 'Review the plan with `proxroll plan`, then run `proxroll approve`. To start it right away, use `proxroll run`.',
   },
   'config-names': {
     means:
-      '`excluded_nodes`, `guests.by_vmid` or `--node` names a node or guest that does not exist. A mistyped name would protect nothing.',
+      '`excluded_nodes`, `guests.by_vmid` or `--node` names a node or guest that does not exist. If the name is mistyped, the setting does not apply to the intended machine.',
     fix: 'Correct the name, or remove it if the machine no longer exists.',
   },
   lock: {
@@ -47,7 +47,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   hold: {
     means:
-      'A file listed in `hold_paths` exists on the node, so the node is not patched or rebooted and receives no guests. The file `/etc/proxroll/maintenance` on the node that runs proxroll holds the whole cluster: scheduled runs do not start.',
+      'A file listed in `hold_paths` exists on the node, so the node is not patched or rebooted and receives no guests. The file `/etc/proxroll/maintenance` on the node that runs proxroll puts the whole cluster on hold, so scheduled runs do not start.',
     fix: 'Run `proxroll unhold NODE` or `proxroll unhold --cluster`, or remove the file.',
   },
   versions: {
@@ -56,9 +56,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     more: 'Different versions of the same release are only informational.',
   },
   clocks: {
-    means: 'The clocks of two nodes differ by more than `limits.clock_offset_ms`. The HA manager and Ceph depend on them.',
-    fix: 'Diagnose it with `chronyc tracking`, and correct the clock with `chronyc makestep`.',
-    more: 'A clock that may not be synchronised is a warning.',
+    means: 'The clocks of two nodes differ by more than `limits.clock_offset_ms`. The HA manager and Ceph need synchronised clocks.',
+    fix: 'Check the time offset with `chronyc tracking`, and correct the clock with `chronyc makestep`.',
+    more: 'A clock that may not be synchronised only causes a warning.',
   },
   ha: {
     means:
@@ -74,7 +74,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
     fix: 'Run `pvesm status` on that node.',
-    more: 'This blocks only if the storage holds guest disks and the node is due to be patched. A run in progress waits ten minutes for it. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
+    more: 'This blocks the run only if the storage holds guest disks and the node is due to be patched. A run in progress waits ten minutes for the storage. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
   },
   'storage-servers': {
     means:
@@ -85,11 +85,11 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   tasks: {
     means: 'A backup, migration or other task is running on the node.',
     fix: 'Wait for the task to finish, or stop it. A run in progress waits automatically, for at most `deadlines.drain`.',
-    more: 'Console sessions are ignored. Tasks on nodes that are not being patched are only a warning.',
+    more: 'Console sessions are ignored. Tasks on nodes that are not being patched only cause a warning.',
   },
   proxlb: {
     means: "ProxLB or the HA manager's automatic rebalancing would move guests during the run.",
-    fix: 'Set `deactivate_proxlb: true` or `deactivate_rebalance: true` to disable it during the run and enable it again afterwards.',
+    fix: 'Set `deactivate_proxlb: true` or `deactivate_rebalance: true` to have proxroll disable the load balancer during the run and enable it again afterwards.',
   },
   leftovers: {
     means: 'A job from an earlier run, such as an upgrade, may still be running.',
@@ -97,11 +97,11 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   services: {
     means: 'A service that the node needs is not running.',
-    fix: 'Check it with `systemctl status NAME` on that node, and start it.',
-    more: '`pve-cluster` and `corosync` block the run, and so do `pve-ha-lrm` and `pve-ha-crm` if HA is in use. Other services cause a warning.',
+    fix: 'Run `systemctl status NAME` on that node to see why the service is down, then start it.',
+    more: 'The run is blocked if `pve-cluster` or `corosync` is down, or if HA is in use and `pve-ha-lrm` or `pve-ha-crm` is down. Other stopped services cause a warning.',
   },
   'failed-units': {
-    means: 'These units had already failed before the run. After a reboot, only new failures count.',
+    means: 'Some systemd units had already failed before the run. The health check after a reboot only considers new failures.',
     fix: '',
   },
   'backup-server': {
@@ -117,13 +117,13 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   'boot-loader': {
     means: 'The next kernel is missing from one of the EFI partitions that proxmox-boot-tool manages. The node may boot from any of them.',
     fix: 'Run `proxmox-boot-tool refresh` on that node. `proxmox-boot-tool status` shows the kernels on each partition.',
-    more: 'A listed partition that no longer exists, because its disk was replaced, is only informational.',
+    more: 'If a listed partition no longer exists because its disk was replaced, the finding is only informational.',
   },
   'next-boot': {
     means:
       'The node might not come back from a reboot: its hostname does not resolve to one of its addresses, a file system in `/etc/fstab` is missing, or a DKMS module that it uses is not built for its next kernel.',
     fix: 'Correct `/etc/hosts` (test with `getent ahosts NAME`) or the line in `/etc/fstab`; add `nofail` if the node can boot without that disk. For a DKMS module, install the headers named in the finding, pin the running kernel, or remove the module with `dkms remove`.',
-    more: 'Missing headers are a warning until the kernel is installed; from then on the missing module blocks the reboot. A module that is not loaded is always a warning. If dkms is installed and `dkms status` cannot be read, the node does not reboot.',
+    more: 'Missing kernel headers cause a warning until the kernel is installed; after that, the missing module blocks the reboot. A module that is not loaded only ever causes a warning. If dkms is installed and `dkms status` cannot be read, the node does not reboot.',
   },
   'reboot-due': {
     means:
@@ -138,10 +138,10 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   'replaced-programs': {
     means:
       'VMs are running an older QEMU than the installed one, or daemons such as OSDs are running binaries that an upgrade has replaced.',
-    fix: 'Migrate or restart them when convenient. No reboot is needed.',
+    fix: 'Migrate or restart the affected VMs, and restart the affected daemons, when convenient. No reboot is needed.',
   },
   'root-space': {
-    means: 'The root file system is fuller than `limits.root_used_percent`. A full disk would interrupt the upgrade.',
+    means: 'Usage of the root file system exceeds `limits.root_used_percent`. A full disk would interrupt the upgrade.',
     fix: 'Free up space: `apt autoremove` removes old kernels, and `journalctl --vacuum-size=200M` removes old logs.',
   },
   'boot-space': {
@@ -165,7 +165,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     means:
       'Packages would come from another Debian release, from different suites on different nodes, or from a repository that is not signed.',
     fix: 'Correct the named entry under `/etc/apt`. proxroll never changes repositories.',
-    more: 'Backports, differing components and a missing Proxmox VE repository are only warnings.',
+    more: 'Backports, differing components and a missing Proxmox VE repository only cause warnings.',
   },
   subscription: {
     means: 'The enterprise repository is enabled without a subscription, so `apt-get update` would fail.',
@@ -173,39 +173,39 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   packages: {
     means:
-      'apt would do more than update: it would remove packages, downgrade them, switch to another release, or give the nodes different versions.',
+      'apt would do more than install updates: it would remove packages, downgrade them, switch to another release, or give the nodes different versions.',
     fix: 'Run `apt-get -s dist-upgrade` on the node to see the details. List packages that may be removed in `allow_removals`.',
     more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error.",
   },
   'apt-holds': {
     means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',
-    fix: 'Run `apt-mark unhold NAME` if it should be updated.',
+    fix: 'Run `apt-mark unhold NAME` if the package should be updated.',
   },
   'unattended-upgrades': {
     means:
       'unattended-upgrades is active on a node that proxroll patches. It installs packages on its own schedule, without draining the node.',
-    fix: 'No action is needed: proxroll waits while it is running. To let only proxroll install updates, set `unattended_upgrades: remove`.',
+    fix: 'No action is needed: proxroll waits while unattended-upgrades is running. To let only proxroll install updates, set `unattended_upgrades: remove`.',
   },
   backups: {
     means:
       'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set.',
     fix: 'Create the backups with the commands shown in the finding.',
-    more: "A backup counts if `vzdump` made it of this guest, not of an earlier one with the same VMID, and no later backup of the guest has failed. With `backups.newest`, its storage must also list it, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected.",
+    more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected.",
   },
   'guest-state': {
     means:
       'A guest can be neither migrated nor stopped: its state or configuration cannot be read, it is stuck, or it is paused and its policy would shut it down.',
-    fix: 'Check it on its node with `qm status VMID --verbose`, then resume or stop it.',
+    fix: 'Run `qm status VMID --verbose` on the node of the guest, then resume or stop the guest.',
   },
   'guest-locks': {
     means: 'A guest is locked, usually by a backup or snapshot.',
-    fix: 'Wait for the task to finish. If no task is running, the lock is stale: make sure of that, then run `qm unlock VMID` or `pct unlock VMID`.',
+    fix: 'Wait for the task to finish. If you are sure that no task is running, remove the stale lock with `qm unlock VMID` or `pct unlock VMID`.',
     more: 'proxroll removes only the locks that its own migrations and snapshots left behind after a power failure. Hibernated guests stay where they are.',
   },
   'guest-policy': {
     means:
       'A guest prevents its node from rebooting: its policy is `block`, its tags have conflicting policies, or it is an HA guest with the `leave` policy.',
-    fix: 'Set its policy under `guests.by_vmid`, or shut it down.',
+    fix: 'Set a policy for the guest under `guests.by_vmid`, or shut the guest down.',
     more: 'A standalone node cannot migrate its guests. Unless all of them may be shut down (`shutdown`) or go down with the node (`leave`), the node is patched but you must reboot it yourself.',
   },
   'guest-moves': {

@@ -83,7 +83,7 @@ export const checkClocks: PreflightCheck = (context) => {
           subject: 'cluster',
           what: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
           seen: 'timedatectl does not report NTPSynchronized=yes',
-          next: 'on each of them: systemctl status chrony; chronyc tracking',
+          next: 'on each of these nodes: systemctl status chrony; chronyc tracking',
         },
   ].flat();
 };
@@ -137,7 +137,7 @@ function compareCorosyncConfigs(node: string, config: CorosyncConfigFacts, ownNo
     return {
       severity: 'blocker',
       subject: node,
-      what: `/etc/pve on ${node} differs from that on ${ownNode}`,
+      what: `/etc/pve on ${node} differs from the copy on ${ownNode}`,
       seen: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
       next: `on ${node}: systemctl status pve-cluster corosync; journalctl -u pve-cluster`,
     };

@@ -40,7 +40,7 @@ function checkHaMaster(ha: ActiveHa): CheckResult {
       severity: 'blocker',
       subject: 'cluster',
       what: 'the HA manager has no master',
-      seen: 'there are HA resources, and no node is master',
+      seen: 'HA resources are configured, but no node is the HA master',
       next,
     };
   if (ha.masterAgeS === undefined)
@@ -68,7 +68,7 @@ function checkHaNode(
   if (node === undefined)
     return !hasActiveServices
       ? []
-      : [buildUnreadableFactFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
+      : [buildUnreadableFactFinding(name, `the HA manager reports no status for ${name}`, 'ha-manager status does not list it')];
   const toBlocker = (what: string, seen: string, next: string): readonly FindingDraft[] => [
     { severity: 'blocker', subject: name, what, seen, next },
   ];
@@ -89,7 +89,7 @@ function checkHaNode(
       `wait until ha-manager status shows ${name} as online`,
     );
   if (node.lrmMode === 'disarm')
-    return toBlocker('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'to arm it again: ha-manager crm-command arm-ha');
+    return toBlocker('HA is disarmed', `the LRM of ${name} is in disarm mode`, 'to re-enable HA, run: ha-manager crm-command arm-ha');
   if (node.lrmMode !== 'active')
     return toBlocker(
       `the LRM of ${name} is not active`,
@@ -135,19 +135,22 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   if (state === 'error')
     return toBlocker(
       `the HA manager could not start or move ${sid}`,
-      `find out why in the task list, then: ${formatClearHaErrorHint(sid)}`,
+      `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}`,
     );
   if (state === 'fence' || state === 'recovery')
-    return toBlocker(`the node of ${sid} has failed`, 'wait until the HA manager has recovered it; ha-manager status shows the progress');
+    return toBlocker(
+      `the node of ${sid} has failed`,
+      'wait until the HA manager has recovered the service; ha-manager status shows the progress',
+    );
   if (transitionalStates.includes(state) || target !== undefined)
-    return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows it as started or stopped');
+    return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows the service as started or stopped');
   if (!stableStates.includes(state))
     return {
       severity: 'unknown',
       subject: sid,
       what: `${sid} is in an unrecognised HA state`,
       seen: `the HA manager reports ${state}`,
-      next: 'wait until ha-manager status shows it as started or stopped',
+      next: 'wait until ha-manager status shows the service as started or stopped',
     };
   // HA keeps a service on another node while the service's original node is in maintenance mode, and moves the service back as soon as that
   // mode ends.
@@ -159,6 +162,9 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
     isHomeAvailable &&
     !context.ownedByRun.maintenance.includes(maintenanceNode)
   )
-    return toBlocker(`${sid} is about to go back to ${maintenanceNode}`, 'wait until ha-manager status shows it there');
+    return toBlocker(
+      `${sid} is about to be moved back to ${maintenanceNode}`,
+      'wait until ha-manager status shows the service on that node',
+    );
   return [];
 }

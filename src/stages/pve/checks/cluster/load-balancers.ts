@@ -21,8 +21,8 @@ function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightCo
   if (scope.when === 'before-node')
     return toFinding(
       'blocker',
-      'automatic HA rebalancing is on again, although this run disabled it',
-      `find out who enabled it, then: ${disableCommand}`,
+      'automatic HA rebalancing was re-enabled after this run disabled it',
+      `find out who enabled rebalancing, then disable it again: ${disableCommand}`,
     );
   return toFinding('info', 'automatic HA rebalancing will be disabled during the run', '');
 }
@@ -38,7 +38,7 @@ const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
         subject: node,
         what: `ProxLB is running on ${node} and would move guests during the run`,
         seen,
-        next: 'set deactivate_proxlb: true to stop it during the run, or stop it yourself',
+        next: 'set deactivate_proxlb: true to stop ProxLB during the run, or stop ProxLB manually',
       };
     if (scope.when === 'before-node')
       return {
@@ -46,7 +46,7 @@ const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
         subject: node,
         what: `ProxLB is running on ${node} again, although this run stopped it`,
         seen,
-        next: `find out who started it, then on ${node}: systemctl stop proxlb.service`,
+        next: `find out who started ProxLB, then on ${node}: systemctl stop proxlb.service`,
       };
     return { severity: 'info', subject: node, what: `ProxLB on ${node} will be stopped during the run`, seen, next: '' };
   });

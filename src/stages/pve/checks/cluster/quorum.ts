@@ -47,7 +47,7 @@ function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: 
     subject: 'cluster',
     what: `${ownNode} is configured as a cluster member, but has not joined the cluster`,
     seen,
-    next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring it back into the cluster first${removalHint}`,
+    next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster first${removalHint}`,
   };
 }
 
@@ -80,15 +80,16 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
     return {
       severity: getDrainObstacleSeverity(node, context),
       subject: node,
-      what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
+      what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
       next: `allow that guest to migrate (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is down`;
   const severity = getDrainObstacleSeverity(node, context);
-  if (!verdict.pair) return { severity, subject: node, what, seen, next: `bring all nodes and votes back before ${node} reboots` };
-  const consequence = 'meanwhile /etc/pve is read-only and no guest can be started or changed';
+  if (!verdict.pair)
+    return { severity, subject: node, what, seen, next: `bring all nodes and any quorum device back online before ${node} reboots` };
+  const consequence = 'without quorum, /etc/pve is read-only and no guest can be started or changed';
   if (!cluster.ha.known) return buildUnreadableFactFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
     return {

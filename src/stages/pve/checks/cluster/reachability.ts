@@ -39,7 +39,7 @@ function explainSshFailure(
       };
     case 'login':
       return {
-        what: `${name} refuses the ssh login of ${user}`,
+        what: `${name} refuses the SSH login for ${user}`,
         next: `make sure that this command works on the local node: ssh -o HostKeyAlias=${name} ${user}@${target} true`,
         refused: true,
       };
@@ -63,6 +63,6 @@ export const checkNodesOnline: PreflightCheck = ({ cluster }) =>
       severity: 'blocker',
       subject: node.name,
       what: `${node.name} is offline`,
-      seen: 'corosync on this node does not see it as a member',
+      seen: 'corosync on the local node does not list that node as a member',
       next: `start ${node.name} and wait until it is back; only if it is permanently gone and will never boot again: pvecm delnode ${node.name}`,
     }));

@@ -15,7 +15,7 @@ export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
     subject: 'cluster',
     what: 'no maintenance window is open',
     seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-    next: 'wait for it, or change the windows setting in the config',
+    next: 'wait for the next maintenance window, or change the windows setting in the configuration',
   };
 };
 
@@ -30,7 +30,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
       subject: 'cluster',
       what: 'this run has lost the cluster lock',
       seen: `the lock is free, although run ${scope.run} is in progress`,
-      next: 'check whether another proxroll process took it; then: proxroll resume',
+      next: 'check whether another proxroll process took the lock; then: proxroll resume',
     };
   }
   const { node, run, sinceMs } = lock.value;
@@ -58,7 +58,7 @@ export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
       subject: node,
       what: `another run has left systemd units on ${node}`,
       seen: formatList(leftoverUnits),
-      next: `check whether they are still running, on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
+      next: `check whether these units are still running on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
     };
   });
 

@@ -45,11 +45,11 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
     stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatFixes(fixes), fixes },
     accepted.length > 0 && {
       ...describe(accepted, 'warning', 'will hang'),
-      next: 'their leave policy allows this; use the shutdown policy to stop them first and start them afterwards',
+      next: 'these guests have the leave policy, which allows this; with the shutdown policy, they would be stopped first and started again afterwards',
     },
     stopped.length > 0 && {
       ...describe(stopped, 'warning', 'will be shut down'),
-      next: 'no action needed; they are started again when the storage is back',
+      next: 'no action needed; the guests are started again when the storage is back',
     },
   ];
   return findings.filter((finding) => finding !== false);
@@ -75,7 +75,7 @@ function proposeFixes(
     { how: 'stop those guests before the run, or move their disks to another storage' },
     ...(hasHaGuest
       ? []
-      : [buildGuestPolicyFix('accept that they hang, and that they go down when their own node reboots', 'leave', stalled, context)]),
+      : [buildGuestPolicyFix('accept that the guests hang, and that they stop when their own node reboots', 'leave', stalled, context)]),
   ];
 }
 

@@ -52,7 +52,7 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       seen: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
-      next: `fix that on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
+      next: `fix the problem on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
     };
   if (sentTo !== undefined)
     return {

@@ -143,7 +143,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
     const disksText = copied.map(({ key, storage }) => `${key} on ${storage ?? ''}`).join(', ');
     const manualFix =
       lacking.length > 0
-        ? `keep a recent replica of it on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`
+        ? `keep a recent replica of the guest on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`
         : 'move its disks to shared storage';
     const fixes = [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: manualFix }];
     return {
@@ -171,7 +171,7 @@ function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightCo
   const fresh = cluster.nodes
     .map(({ name }) => name)
     .filter((name) => name !== guest.node && findReplicaObstacles(guest, name, cluster, config.limits).length === 0);
-  return fresh.length === 0 ? '' : `, or let an HA rule or group prefer ${formatList(fresh)}`;
+  return fresh.length === 0 ? '' : `, or add an HA rule or group that prefers ${formatList(fresh)}`;
 }
 
 /** Reports VMs that can only migrate to nodes with an older QEMU, which may reject a VM that was started with a newer version. */
@@ -194,9 +194,9 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
 
 /** Derives from a guest's configuration how the administrator can make it migratable. */
 function findManualFix(guest: GuestFacts, { cluster, config }: PreflightContext): Pick<UnmovableGuest, 'cause' | 'manualFix'> {
-  if (!guest.config.known) return { manualFix: 'find out why its config cannot be read' };
+  if (!guest.config.known) return { manualFix: 'find out why the guest configuration cannot be read' };
   if (cluster.nodes.some(({ name }) => findHaRuleObstacles(guest, name, cluster).length > 0))
-    return { manualFix: 'change its HA rules to allow another node' };
+    return { manualFix: 'change the HA rules so that the guest may run on another node' };
   const { pinnedBy, volumes, mapped = [], snapshots } = guest.config.value;
   const method = chooseEvacuationMethod(guest, cluster, config);
   const unmappedDevices = pinnedBy.filter((key) => !mapped.some((device) => device.key === key));
@@ -219,7 +219,7 @@ function findManualFix(guest: GuestFacts, { cluster, config }: PreflightContext)
   if (method === 'disk-migration')
     return { manualFix: `${snapshots === undefined ? '' : 'remove its snapshots, or '}move ${keys} to shared storage` };
   if (isFullyReplicated(guest, cluster))
-    return { manualFix: `find out why no other node has a recent replica of it (on ${guest.node}: pvesr status)` };
+    return { manualFix: `find out why no other node has a recent replica of the guest (on ${guest.node}: pvesr status)` };
   const unused = disks.flatMap(({ key }) => (key.startsWith('unused') ? [key] : []));
   if (unused.length > 0) return { manualFix: `remove ${formatList(unused)} if its data is no longer needed, or move it to shared storage` };
   return { cause: 'have local disks', manualFix: 'move the disks to shared storage' };
@@ -294,7 +294,7 @@ function findFixForRequirements(guest: GuestFacts, cluster: ClusterState, method
   if (clone !== undefined) return `move ${clone.key} to another storage, which makes it a full copy`;
   const others = cluster.nodes.filter(({ name }) => name !== guest.node);
   const maxProcessors = Math.max(...others.map((node) => node.processors ?? Number.POSITIVE_INFINITY));
-  if (processors > maxProcessors) return `reduce it to ${maxProcessors} vCPUs or fewer`;
+  if (processors > maxProcessors) return `reduce the VM to ${maxProcessors} vCPUs or fewer`;
   const [missing] = findPathsOnNoOtherNode(guest, cluster, method);
   if (missing === undefined) return undefined;
   const { key, path, file, kind, isThere } = missing;
@@ -303,5 +303,5 @@ function findFixForRequirements(guest: GuestFacts, cluster: ClusterState, method
     return `copy ${file} to the other nodes${getStorageIdFromPath(path) === undefined ? '' : ', or put it on shared storage'}`;
   return kind === 'declared'
     ? `mount ${path} on the other nodes too`
-    : `remove ${key} from its config, or add such a device to another node`;
+    : `remove ${key} from the guest configuration, or add a matching device to another node`;
 }

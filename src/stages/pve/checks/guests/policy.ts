@@ -36,7 +36,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
       const tags = findConflictingPolicyTags(guest, config);
       if (tags.length > 0)
         return toFinding(
-          `runs on ${node.name}, and its tags have different policies`,
+          `runs on ${node.name}, and its tags have conflicting policies`,
           formatList(
             tags.map(({ tag, policy: tagPolicy }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${tagPolicy}`),
           ),
@@ -81,8 +81,8 @@ function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): read
     return {
       severity: 'warning',
       subject: node,
-      what: `you would have to reboot ${node} yourself`,
-      seen: `there is no other node for ${formatList(titles)}`,
+      what: `${node} would have to be rebooted manually`,
+      seen: `there is no other node that could host ${formatList(titles)}`,
       next: formatFixes(fixes),
       fixes,
       ...(titles.length === 1 ? {} : { guests: titles }),

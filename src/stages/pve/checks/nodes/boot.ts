@@ -86,7 +86,7 @@ function describeKernelOutlook(node: string, forecast: KernelTrialForecast, sett
         };
   }
   const { kernel, why, pinned, lacks } = forecast;
-  const what = `if kernel ${kernel} does not boot on ${node}, you must select the old one at its console`;
+  const what = `if kernel ${kernel} does not boot on ${node}, you must select the old kernel at the console`;
   const menuHint = 'in the boot menu, under "Advanced options"';
   if (setting === 'boot' || pinned)
     return { severity: 'info', subject: node, what, seen: `${menuHint}; there is no automatic fallback: ${why}`, next: '' };
@@ -105,6 +105,6 @@ function describeKernelOutlook(node: string, forecast: KernelTrialForecast, sett
         subject: node,
         what,
         seen: why,
-        next: 'set new_kernel: try to boot it without a fallback, and keep console access ready',
+        next: 'set new_kernel: try to boot the new kernel without a fallback, and keep console access ready',
       };
 }

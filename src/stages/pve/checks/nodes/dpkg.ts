@@ -36,7 +36,7 @@ function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): F
     subject: node,
     what: `another program is changing packages on ${node}`,
     seen: `the dpkg database is locked; still being installed: ${formatList(listPackagesInDpkgAudit(audit)) || 'unnamed packages'}`,
-    next: `wait until it has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
+    next: `wait until that program has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
     // `passes` marks the problem as temporary, so that the run waits for it to clear. The flag is not set just before a node is patched. At
     // that point the run waits only briefly, because the other program may be changing the packages in the plan.
     ...(scope.when === 'start' ? { passes: true } : {}),

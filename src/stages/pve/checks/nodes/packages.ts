@@ -65,7 +65,7 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
     ...reportIfAny(surprising, {
       severity: 'blocker',
       subject: node,
-      what: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} without your permission`,
+      what: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} not listed in allow_removals`,
       seen: formatList(surprising),
       next: `to see why, run on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
     }),

@@ -42,7 +42,7 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
       subject: node,
       what: `${node} uses the enterprise repository without a subscription`,
       seen: `${formatList([...new Set(enterprise.map((row) => `${row.uri} ${row.suite}`))])}; no key is installed`,
-      next: `install the subscription key on ${node}, or change it to the no-subscription repository`,
+      next: `install the subscription key on ${node}, or switch to the no-subscription repository`,
     };
   });
 
@@ -61,7 +61,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} would get packages of another Debian release`,
+    what: `${node} would get packages from another Debian release`,
     seen: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
     next: `change these entries under /etc/apt on ${node} to ${nodeRelease}; proxroll does not do release upgrades`,
   };

@@ -130,7 +130,7 @@ testCheck('corosync-config', [
   [
     "a node whose cluster file system has another version than this one's stops the run",
     { snapshot: configured(knownValue({ cluster: corosync(6), local: corosync(6) })) },
-    ['blocker', /\/etc\/pve on pve3 differs from that on pve1/],
+    ['blocker', /\/etc\/pve on pve3 differs from the copy on pve1/],
   ],
   [
     'a node whose configuration cannot be read stops the run',
@@ -236,7 +236,7 @@ testCheck('quorum', [
   [
     'accept_quorum_loss is for two nodes only',
     { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
-    ['blocker', /bring all nodes and votes back/],
+    ['blocker', /bring all nodes and any quorum device back/],
   ],
   [
     'a node that stays up is a warning',
@@ -278,7 +278,7 @@ testCheck('ssh', [
   [
     'a refused login stops the run and names the user',
     { snapshot: silentWith('login'), config: config({ ssh_user: 'patch' }) },
-    ['blocker', /refuses the ssh login of patch/, /patch@192\.0\.2\.12/],
+    ['blocker', /refuses the SSH login for patch/, /patch@192\.0\.2\.12/],
   ],
   ['a node that stopped answering is unknown', { snapshot: silentWith('no-answer') }, ['unknown', /console of pve2/]],
   [
@@ -378,7 +378,7 @@ testCheck('ha', [
     { snapshot: inUse([vm], all('pve3', { lrmState: 'lost_agent_lock' })) },
     ['blocker', /lost its lock/],
   ],
-  ['a node without a status is unknown', { snapshot: inUse([vm], { pve1: {}, pve2: {} }) }, ['unknown', /has no status of pve3/]],
+  ['a node without a status is unknown', { snapshot: inUse([vm], { pve1: {}, pve2: {} }) }, ['unknown', /reports no status for pve3/]],
   [
     'a node that is fenced stops the run',
     { snapshot: inUse([vm], all('pve3', { state: 'fence' })) },
@@ -438,7 +438,11 @@ testCheck('ha', [
     ['blocker', /ha-manager set vm:101 --state disabled/],
   ],
   ['a service with a target is on its way', { snapshot: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /moving to pve2/]],
-  ['a service about to go home stops the run', { snapshot: inUse([{ ...vm, maintenanceNode: 'pve2' }]) }, ['blocker', /go back to pve2/]],
+  [
+    'a service about to go home stops the run',
+    { snapshot: inUse([{ ...vm, maintenanceNode: 'pve2' }]) },
+    ['blocker', /be moved back to pve2/],
+  ],
   [
     'a service kept away by our maintenance does not',
     {
@@ -775,7 +779,7 @@ testCheck('proxlb', [
       config: config({ deactivate_rebalance: true }),
       scope: beforeNodeScope('pve3'),
     },
-    ['blocker', /again, although this run disabled it/],
+    ['blocker', /re-enabled after this run disabled it/],
   ],
   [
     'a balancer that is off, or has nobody to move, stops nothing',

@@ -143,7 +143,7 @@ testCheck('guest-policy', [
     policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'shutdown' } }),
     [
       'blocker',
-      /its tags have different policies/,
+      /its tags have conflicting policies/,
       /guests\.by_tag\.web is migrate and guests\.by_tag\.db is shutdown/,
       /guests\.by_vmid\.101/,
     ],
@@ -157,7 +157,7 @@ testCheck('guest-policy', [
   [
     'a lone node whose guests may not be stopped does not reboot',
     lone(),
-    ['warning', /you would have to reboot pve1 yourself/, /vm 101/, /guests\.by_vmid\.101: shutdown/],
+    ['warning', /pve1 would have to be rebooted manually/, /vm 101/, /guests\.by_vmid\.101: shutdown/],
   ],
   ['a lone node whose guests may be stopped is fine', policy(lone(), 'shutdown'), 'nothing'],
   ['a lone node without running guests is fine', lone({ guests: [guest(101, stopped)] }), 'nothing'],
@@ -307,7 +307,7 @@ testCheck('guest-moves', [
       'blocker',
       /may send vm 101 from pve1 to pve2, where it has no recent replica/,
       /it has no replica there/,
-      /rule or group prefer pve3/,
+      /rule or group that prefers pve3/,
     ],
   ],
   ['a rule that leaves the nodes with a replica only is enough', replicated([replica('pve3')], {}, affinity({ strict: true })), 'nothing'],

@@ -47,7 +47,10 @@ testCheck('guest-moves', [
   [
     'no container is told to use a resource mapping',
     only(stick.path, stick.path, missing, ct(stick)),
-    ['blocker', /remove lxc\.mount\.entry from its config, or add such a device to another node, or let proxroll shut it down/],
+    [
+      'blocker',
+      /remove lxc\.mount\.entry from the guest configuration, or add a matching device to another node, or let proxroll shut it down/,
+    ],
   ],
   [
     'a container that would start without a stick is worth a remark',
@@ -90,6 +93,6 @@ testCheck('guest-moves', [
   [
     'a VM with more processors than any other node is told how many it may have',
     withConfig('qemu', { processors: 12 }),
-    ['blocker', /reduce it to 8 vCPUs or fewer/],
+    ['blocker', /reduce the VM to 8 vCPUs or fewer/],
   ],
 ]);

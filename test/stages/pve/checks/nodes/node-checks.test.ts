@@ -619,7 +619,7 @@ testCheck('new-kernel', [
   [
     'a loader that nobody knows is no way back',
     clusterWithNodeFacts({ bootOnce: unknownValue('od failed') }),
-    ['info', /you must select the old one at its console/, /od failed/],
+    ['info', /you must select the old kernel at the console/, /od failed/],
   ],
   [
     'a kernel that is pinned is booted as pinned',
@@ -697,7 +697,7 @@ testCheck('backup-server', [
   [
     'one in a guest that does not answer is named',
     inGuest('pve2', unknownValue('no agent')),
-    ['unknown', /vm 110 \(pbs\)/, /no agent/, /find out why on vm 110/],
+    ['unknown', /vm 110 \(pbs\)/, /no agent/, /investigate the cause on vm 110/],
   ],
   ['one on a node that is not patched is not judged', excluded(inGuest('pve2', knownValue([gc]))), 'nothing'],
 ]);
