@@ -22,13 +22,16 @@ const idleTimeoutMs = 5 * 60_000;
  * their connection for about a second.
  */
 const maxLifetimeMs = 12 * 60 * 60_000;
-/** The cgroup exists while the service is active, and checking it is cheaper than asking systemd. The second path is for cgroup v1. */
+/**
+ * The cgroup of proxroll.service exists only while the service is active, and checking for it is cheaper than asking systemd. The second
+ * path is for cgroup v1.
+ */
 const serviceCgroupPaths = ['', 'systemd/'].map((kind) => `/sys/fs/cgroup/${kind}system.slice/proxroll.service`);
 
 const stateFolder = '/var/lib/proxroll';
 /** The systemd unit copies `key.pem` and `cert.pem` into this folder. */
 const certificateFolder = process.env['RUNTIME_DIRECTORY'] ?? '/run/proxroll-page';
-/** The root process that performs page actions listens on this socket. */
+/** The root process that performs the actions requested in the web UI listens on this socket. */
 const actionSocketPath = '/run/proxroll-page-act.sock';
 
 const clock = createSystemClock();

@@ -19,7 +19,7 @@ export interface ClusterMetrics {
   readonly web?: string;
   readonly lookedAtMs?: number;
   readonly lastSuccessMs?: number;
-  /** The last time that a start was refused because the cluster was blocked or busy. */
+  /** The last time that a run was not allowed to start, because a check failed or another run was in progress. */
   readonly refusedAtMs?: number;
   readonly lastRun?: RunMetrics;
   readonly nodes: readonly NodeMetrics[];
@@ -33,11 +33,11 @@ export interface MachinePatchStatus {
   readonly packages: number;
   readonly security?: number;
   readonly restartDue?: boolean;
-  /** True if a restart is due that no run will perform, because the machine is skipped or must not be restarted. */
+  /** True if the machine needs a restart that proxroll will not perform, because the machine is skipped or must not be restarted. */
   readonly restartLeft?: boolean;
   readonly version?: string;
   readonly startedAtMs?: number;
-  /** For a certificate, this holds the expiry time that clients see under each name. */
+  /** If the entry describes a TLS certificate, this lists each host name with the expiry time that clients see under that name. */
   readonly expires?: readonly { readonly name: string; readonly atMs: number }[];
 }
 
@@ -72,13 +72,13 @@ export interface NodeMetrics {
   readonly answers?: boolean;
   readonly rebootDue?: Readonly<Record<RebootReason, boolean>>;
   readonly rebootDueSinceMs?: number;
-  /** True if a reboot is due that no run will perform. */
+  /** True if the node needs a reboot that proxroll will not perform. */
   readonly rebootLeft?: boolean;
   readonly packages?: number;
   readonly security?: number;
   readonly securitySinceMs?: number;
   readonly held?: boolean;
   readonly patchedAtMs?: number;
-  /** For the most recently installed security fixes, the longest time between their publication and their taking effect. */
+  /** How long the node stayed vulnerable: the longest time that any of its latest security fixes took from publication to taking effect. */
   readonly exposureMs?: number;
 }

@@ -13,7 +13,9 @@ export function unknownValue(why: string): { readonly known: false; readonly why
 
 type Values<R> = { readonly [K in keyof R]: R[K] extends QueryResult<infer V> ? V : never };
 
-/** Returns all values, or the first unknown result if there is one. */
+/**
+ * Combines several query results into one result that holds all their values. If any result is unknown, the first such result is returned.
+ */
 export function combineQueryResults<R extends Readonly<Record<string, QueryResult<unknown>>>>(results: R): QueryResult<Values<R>> {
   const values: Record<string, unknown> = {};
   for (const [name, result] of Object.entries(results)) {
@@ -23,7 +25,7 @@ export function combineQueryResults<R extends Readonly<Record<string, QueryResul
   return knownValue(values as Values<R>);
 }
 
-/** Use this only for display, or for decisions in which the fallback is the safe choice. */
+/** Returns the result's value, or `fallback` if it is unknown. Use this only for display, or where the fallback is the safe choice. */
 export function valueOrDefault<T, U>(result: QueryResult<T>, fallback: U): T | U {
   return result.known ? result.value : fallback;
 }

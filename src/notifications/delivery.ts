@@ -29,7 +29,7 @@ export type HtmlRunReportLoader = (run: string) => Promise<string | undefined>;
 /** E-mails of these kinds have the HTML report attached. */
 const kindsWithReport: readonly NotificationKind[] = ['paused', 'failed', 'finished', 'abandoned'];
 
-/** Mail servers can be slow to accept a message. */
+/** The timeout is long because mail servers can be slow to accept a message. */
 const mailTimeoutMs = 30_000;
 
 type HttpReceiver = Exclude<NotificationReceiver, MailReceiver>;

@@ -16,7 +16,10 @@ export function toNotificationFacts(...pairs: readonly NameValuePair[]): readonl
   return pairs.map(([name, value]) => ({ name: toSingleLine(name), value: toSingleLine(value) === '' ? '-' : toSingleLine(value) }));
 }
 
-/** Builds the full list of facts and, only if it differs, the brief list for small screens. */
+/**
+ * Builds the full list of name-value lines for a notification. A brief list for small screens is added only if it differs from the full
+ * list.
+ */
 export function buildFullAndBriefNotificationFacts(
   full: readonly NameValuePair[],
   brief: readonly NameValuePair[],
@@ -40,7 +43,10 @@ function toMachineFact(row: MachineStatusRow, state: RunState): NameValuePair {
 /** A brief notification lists up to this many machines individually. */
 const maxListedMachines = 6;
 
-/** Lists machines individually only if they are active or have a problem. Those that are done or waiting share one line each. */
+/**
+ * Summarizes the machines' results. Active machines and machines with a problem get a line each, while all finished machines share one line
+ * and all waiting machines share another.
+ */
 export function summarizeMachineResultNotificationFacts(state: RunState): readonly NameValuePair[] {
   const rows = buildMachineStatusRows(state);
   if (rows.length <= maxListedMachines) return listMachineResultNotificationFacts(state);
@@ -80,7 +86,7 @@ export function summarizeTemporaryChangeNotificationFacts(state: RunState): read
   ];
 }
 
-/** Merges facts that have the same value into one line that lists all their names. */
+/** Merges the name-value pairs that have the same value into one pair that lists all their names. */
 export function mergeNotificationFactsByValue(pairs: readonly NameValuePair[]): readonly NameValuePair[] {
   const names = new Map<string, string[]>();
   for (const [name, value] of pairs) names.set(value, [...(names.get(value) ?? []), name]);

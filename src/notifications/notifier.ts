@@ -18,7 +18,7 @@ export interface Notifier {
 export interface UndeliveredNotification {
   readonly receiver: NotificationReceiver;
   readonly message: NotificationMessage;
-  /** This is missing if the message was dropped before its attempts were finished. */
+  /** The number of delivery attempts. It is missing if the message was dropped before the attempts were finished. */
   readonly attempts?: number;
   /** The reason may quote the receiver's response, so it must be redacted before it is shown. */
   readonly why: string;
@@ -33,7 +33,7 @@ export interface NotifierOptions {
 }
 
 const retryDelaysMs = [5_000, 30_000, 120_000] as const;
-/** A longer delay that a receiver asks for is capped at this value. */
+/** If a receiver asks for a longer delay before the next attempt, this delay is used instead. */
 const maxRetryDelayMs = 300_000;
 /** Messages are sent to each receiver in order. The queue is bounded so that a receiver that stays down cannot fill the memory. */
 const maxQueueLength = 50;
@@ -70,7 +70,7 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
     }
   }
 
-  /** Catches every error, because not even a bug in a notification client may end the run. */
+  /** Makes one delivery attempt and catches every error, so that a bug in a notification client cannot end the run. */
   async function attempt(receiver: NotificationReceiver, message: NotificationMessage): Promise<DeliveryResult> {
     try {
       return await deliver(receiver, message);

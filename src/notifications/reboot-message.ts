@@ -37,10 +37,12 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
   };
 }
 
-/** Values in the brief version are truncated, because needrestart may name a hundred programs and a node may have twenty storages. */
+/**
+ * Values in the brief notification are truncated to this width, because the lists of programs to restart and of storages can be very long.
+ */
 const maxBriefWidth = 300;
 
-/** Returns the node's health as recorded with the reboot step. Steps that an older release started have no such record. */
+/** Returns the node's health as it was recorded when the reboot step started. Older releases of proxroll did not record it. */
 function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreRebootSummary> {
   const recorded = getStepMemo(state, id) ?? {};
   const text = (key: string) => (typeof recorded[key] === 'string' ? { [key]: recorded[key] } : {});

@@ -5,7 +5,7 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';
 
-/** No method throws, and only `waitForPending` and `flush` can make the caller wait. */
+/** Observes a run. None of its methods throws, and only `waitForPending` and `flush` make the caller wait. */
 export interface RunListener {
   /** Receives each freshly discovered cluster state. */
   onClusterState(clusterState: ClusterState): void;
@@ -15,7 +15,7 @@ export interface RunListener {
   onEnd(outcome: RunOutcome): void;
   /** Reports that the timer will soon start this run. */
   onUpcomingRun(run: UpcomingRun, clusterState: ClusterState): void;
-  /** Reports that no run was started, because this one is paused and needs an administrator. */
+  /** Reports that no new run was started, because the given run is paused and needs an administrator. */
   onOperatorNeeded(state: RunState): void;
   /** Reports that the run ended with an error. */
   onError(error: unknown): void;

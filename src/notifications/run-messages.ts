@@ -98,7 +98,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       };
     }
     case 'run.abandoned':
-      // A refused start has a notification of its own.
+      // A run that was not allowed to start is reported by a separate notification, so none is needed here.
       if (event.refused !== undefined && event.outstanding.length === 0) return undefined;
       return {
         ...getNotificationOrigin(state, at),
@@ -288,8 +288,8 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
 }
 
 /**
- * Announces a reboot a second time when the run resumes. This is needed if a safety check paused the run between the first announcement and
- * the reboot.
+ * Builds a second reboot announcement when a run resumes. It is needed if a safety check paused the run after the first announcement but
+ * before the reboot.
  */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;
@@ -314,7 +314,7 @@ function listRemarkFacts(after: PostRunGuestCheck | undefined): readonly NameVal
   return after === undefined ? [] : listPostRunGuestRemarks(after).map((text): NameValuePair => ['note', text]);
 }
 
-/** Lists the remaining work, except for items that the lines of the individual machines already mention. */
+/** Lists the remaining work for a notification, leaving out items that already appear in the per-machine lines. */
 function listRemainingFacts(texts: readonly string[], { nodesDone }: RunState): readonly NameValuePair[] {
   const mentioned = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
   return texts.filter((text) => !mentioned.has(text)).map((text) => ['remaining', text]);

@@ -12,7 +12,7 @@ import { formatMachineCounts, chooseMachineNoun } from '../report/status/results
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export interface PlanApprovalStatus {
-  /** This is missing if no plan has been approved. */
+  /** The stored approval. It is missing if no plan has been approved. */
   readonly approval?: { readonly digest: string; readonly by?: string | undefined; readonly atMs: number };
   /** Describes how this plan differs from the approved one, if the approval does not cover it. */
   readonly difference?: string;
@@ -23,7 +23,7 @@ export interface UpcomingRun {
   readonly plan: Plan;
   /** The current findings, some of which may block the run. */
   readonly findings: readonly Finding[];
-  /** This is missing if the timer does not require an approval. */
+  /** The plan's approval status. It is missing if scheduled runs do not require an approval. */
   readonly approval?: PlanApprovalStatus;
   /** Guest downtimes are estimated from these earlier runs. */
   readonly earlier: readonly RunState[];
@@ -114,8 +114,8 @@ export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunStat
 }
 
 /**
- * Returns the date of the following day. Passed to `proxroll hold --until`, this date makes the hold end at the midnight after the planned
- * run.
+ * Returns the date of the day after the given time. If the user passes this date to `proxroll hold --until`, the hold lasts until midnight
+ * on the day of the planned run.
  */
 function formatNextDay(ms: number): string {
   const date = new Date(ms);

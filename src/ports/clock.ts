@@ -1,5 +1,6 @@
 /**
- * All code reads the time and sets timers through this interface, so that the simulator can replace it. `test/tidy.test.ts` enforces that.
+ * All code reads the time and sets timers through this interface, so that the simulator can substitute a fake clock. `test/tidy.test.ts`
+ * enforces this rule.
  */
 export interface Clock {
   /** Returns the milliseconds since the epoch. The value may jump, so it must not be used to measure durations. */
@@ -10,7 +11,7 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** Returns true if the work finishes in time. The work is not cancelled if it takes longer. */
+/** Returns true if the promise `work` finishes within `ms` milliseconds. The work is not cancelled if it takes longer. */
 export async function finishesWithinTimeout(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
   const over = new AbortController();
   const done = work.then(() => over.abort());

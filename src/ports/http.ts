@@ -6,9 +6,9 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly deadlineMs: number;
-  /** A dry run refuses requests whose effect is `changes`. */
+  /** Whether the request only reads or also changes something. A dry run refuses requests that change something. */
   readonly effect: 'reads' | 'changes';
-  /** PEM certificates to trust instead of the system's CAs: another CA, or the server's own certificate. */
+  /** PEM certificates to trust instead of the system's CAs. They can be a private CA's certificate or the server's own certificate. */
   readonly trusts?: string;
   /** If true, only the certificate that was accepted for this address with `proxroll trust` is trusted. */
   readonly accepted?: true;
@@ -30,7 +30,8 @@ export const maxResponseBodyLength = 64 * 1024;
 
 export interface Http {
   /**
-   * Resolves for any HTTP status. Redirects are not followed, so that credentials never reach another host.
+   * Sends the request and returns the response, whatever its HTTP status. Redirects are not followed, so that credentials never reach
+   * another host.
    *
    * @throws HttpRequestError if there is no response.
    */

@@ -22,7 +22,7 @@ export interface MachineTrustStore {
   /** Trusts this key for the machine and replaces any keys trusted before. */
   trust(address: string, key: SshHostKey): Promise<void>;
   /**
-   * Returns the fingerprint of the certificate that a web server presents, and that of the trusted one.
+   * Returns the fingerprint of the certificate that a web server presents, and the fingerprint that is already trusted for that server.
    *
    * @throws Error if the server presents no certificate.
    */

@@ -29,8 +29,8 @@ export interface Mailer {
 }
 
 /**
- * `unreachable`, `no-answer` and `later` are worth retrying, while the others would fail again. `certificate` also covers a server that
- * does not offer the required TLS.
+ * Says why an e-mail could not be sent. The errors `unreachable`, `no-answer` and `later` are temporary and worth retrying; the others are
+ * permanent. `certificate` is also used if the server does not offer the required TLS.
  */
 export type MailErrorKind = 'unreachable' | 'no-answer' | 'later' | 'certificate' | 'login' | 'refused';
 

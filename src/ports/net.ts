@@ -8,7 +8,7 @@ export interface NetworkProbe {
    */
   connect(server: ServerAddress, deadlineMs: number): Promise<void>;
   /**
-   * Queries a DNS server. A response with an error code resolves normally.
+   * Queries a DNS server. A DNS error code such as NXDOMAIN is returned as an answer and does not throw.
    *
    * @throws NetworkProbeError
    */

@@ -3,7 +3,7 @@ import type { ShellCommand, Host, Shell } from './shell.ts';
 
 export interface Semaphore {
   /**
-   * Resolves when a slot is free, in the order of the calls.
+   * Waits until a slot is free. Callers get their slots in the order in which they asked.
    *
    * @returns The function that releases the slot. Calling it twice is harmless.
    */
@@ -33,8 +33,8 @@ export function createSemaphore(size: number): Semaphore {
 }
 
 /**
- * Limits concurrent commands, because each Proxmox VE tool loads the whole API, which was measured at 137 MB and one CPU second. A
- * command's timeout starts only once it has a slot.
+ * Limits how many commands run at once, because each Proxmox VE command-line tool loads the whole API, at a measured cost of 137 MB of
+ * memory and one second of CPU time. A command's timeout starts only when the command gets a slot.
  *
  * @param getSemaphore - Returns the semaphore for a call, or `undefined` if the call is not limited.
  */

@@ -10,12 +10,12 @@ export interface Host {
   readonly address?: string;
   /** True for the node that runs proxroll, where commands run without SSH. */
   readonly own: boolean;
-  /** A guest is reached through the node on which it currently runs. */
+  /** Set if the host is a guest. Commands reach a guest through the node on which it currently runs. */
   readonly through?: GuestAccessViaNode;
   readonly ssh?: SshTarget;
 }
 
-/** Commands enter a container with `pct exec` and a VM through its QEMU guest agent. */
+/** Describes how to run commands in a guest from its node: with `pct exec` for a container, or through the QEMU guest agent for a VM. */
 export interface GuestAccessViaNode {
   readonly node: Host;
   readonly kind: 'lxc' | 'qemu';
@@ -31,7 +31,7 @@ export interface ShellCommand {
   readonly deadlineMs: number;
   /** Overrides the default limit on stdout and stderr. The command fails if it prints more. */
   readonly maxOutputBytes?: number;
-  /** A dry run refuses commands whose effect is `changes`. */
+  /** Whether the command only reads or also changes something. A dry run refuses commands that change something. */
   readonly effect: 'reads' | 'changes';
 }
 
@@ -41,7 +41,7 @@ export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly tookMs: number;
-  /** Set by `runAll` if this command produced no result although others did, and says why. */
+  /** The reason why this command produced no result. `runAll` sets it if other commands in the same batch did produce results. */
   readonly failure?: string;
 }
 
@@ -101,8 +101,8 @@ export function abbreviateCommandLine([program, ...args]: Argv): string {
 }
 
 /**
- * Redacts and shortens an error detail, which may be a command's entire output. More text is redacted than is kept, so that a secret
- * at the cut-off point is still recognised.
+ * Redacts and shortens an error detail, which may be a command's entire output. Redaction comes first and looks past the cut-off point, so
+ * that a secret that spans the cut-off point is still recognised.
  */
 function redactAndTruncate(detail: string): string {
   const redacted = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));

@@ -7,7 +7,7 @@ export interface StateStore {
    */
   append(path: string, text: string): Promise<void>;
   /**
-   * Returns `undefined` if the file does not exist.
+   * Reads a whole file, or returns `undefined` if the file does not exist.
    *
    * @throws FileTooLargeError
    */
@@ -55,7 +55,7 @@ export class FileTooLargeError extends Error {
 }
 
 /**
- * Ignores a full disk when writing a file that is only informational. The next journal write reports the problem.
+ * Waits for the write of a non-essential file and ignores a disk-full error. The next journal write will report the full disk.
  *
  * @returns False if the disk was full.
  */

@@ -42,8 +42,8 @@ export function formatKnownHostsName({ address, port = 22 }: { readonly address:
 }
 
 /**
- * Returns the URL of the Proxmox VE web interface. With `auto` it uses the local node's IP address, because phones can rarely resolve its
- * name.
+ * Returns the URL of the Proxmox VE web interface. If the setting is `auto`, the URL contains the local node's IP address, because phones
+ * can rarely resolve the node's name.
  *
  * @param configured - The `web_address` setting.
  */
@@ -55,9 +55,9 @@ export function resolveProxmoxWebUrl(configured: string, { ownNode, nodes }: Pic
 }
 
 /**
- * Builds the URL of a node's web interface from its best known address.
+ * Builds the URL of a node's web interface from the best address that is known for the node.
  *
- * @param address - The address from pmxcfs, which knows it only in a cluster.
+ * @param address - The node's address according to pmxcfs. pmxcfs does not report one for a standalone node.
  */
 export function buildProxmoxWebUrl(
   node: string,

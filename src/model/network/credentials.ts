@@ -1,4 +1,4 @@
-/** Credentials for the machines and services of the configuration. */
+/** Types for the credentials that proxroll uses to log in to configured machines and services. */
 
 export interface ApiKeyCredentials {
   readonly key: string;

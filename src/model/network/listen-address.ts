@@ -1,12 +1,12 @@
 /**
- * Parses the listen address of a service. It is an IP address, or a network in which each machine uses its own address, with an optional
- * port.
+ * Parses the setting that says where a service listens. The setting is an IP address or a network, with an optional port. If it is a
+ * network, each machine listens on its own address in that network.
  */
 import { isIP } from 'node:net';
 import { filterAddressesInNetwork } from './address.ts';
 
 export interface ListenAddress {
-  /** An address or a network, without brackets. */
+  /** An IP address or a network in CIDR notation. IPv6 values have no square brackets. */
   readonly at: string;
   readonly port?: number;
 }
@@ -40,7 +40,7 @@ export function formatSocketAddress(address: string, port: number): string {
 export function parseSocketAddress(text: string): { readonly address: string; readonly port: number } | undefined {
   const [, bracketed, plain = '', port] = /^(?:\[([^\]]*)\]|([^[\]]*)):(\d{1,5})$/.exec(text) ?? [];
   if (port === undefined) return undefined;
-  // `ss` adds `%INTERFACE` to a service that listens on one interface only.
+  // The `ss` command appends `%INTERFACE` to the address of a service that listens on only one interface.
   const address = (bracketed ?? plain).replace(/%.*/s, '');
   if (/^(\*|0\.0\.0\.0|::)?$/.test(address)) return { address: '', port: Number(port) };
   if (address === 'localhost') return { address: '127.0.0.1', port: Number(port) };

@@ -4,12 +4,15 @@ export interface NetworkDevice {
   readonly mac: string;
   readonly name: string;
   readonly model: string;
-  /** A `console` is the device that runs the controller. */
+  /** The type of device. `console` is the device that runs the UniFi controller. */
   readonly kind: 'access point' | 'switch' | 'gateway' | 'console' | 'power outlet' | 'other';
-  /** `busy` is a state that ends by itself, `away` means disconnected, and `out` needs manual attention. */
+  /**
+   * The device's state. `busy` is a temporary state that ends without intervention, `away` means that the device is disconnected, and `out`
+   * means that it needs manual attention.
+   */
   readonly condition: { readonly is: 'up' } | { readonly is: 'busy' | 'away' | 'out'; readonly what: string };
   readonly version?: string;
-  /** A newer firmware that the controller would install. */
+  /** The newer firmware version that the controller offers for this device, if there is one. */
   readonly newer?: string;
   readonly startedAtS?: number;
   readonly seenAtS?: number;
@@ -17,11 +20,11 @@ export interface NetworkDevice {
   readonly everyS: number;
   readonly uplink?: string;
   readonly address?: string;
-  /** The MD5 or SHA256 fingerprint of its ssh host key. */
+  /** The MD5 or SHA256 fingerprint of the device's SSH host key. */
   readonly hostKey?: string;
 }
 
-/** A wired client. `at` is the MAC address of the device that it is plugged into. */
+/** A client that is connected by cable. `at` is the MAC address of the network device that the client is plugged into. */
 export interface WiredClient {
   readonly mac: string;
   readonly ip?: string;
@@ -30,7 +33,7 @@ export interface WiredClient {
 
 type DeviceLink = Pick<NetworkDevice, 'mac' | 'uplink'>;
 
-/** Lists the devices between this one and the gateway, nearest first. */
+/** Lists the devices between the given device and the gateway, nearest first. */
 export function listUplinkChain(mac: string, devices: readonly DeviceLink[]): readonly string[] {
   const chain: string[] = [];
   for (let current = mac; ;) {
@@ -41,12 +44,15 @@ export function listUplinkChain(mac: string, devices: readonly DeviceLink[]): re
   }
 }
 
-/** Lists all devices whose uplink path goes through this one. */
+/** Lists all devices whose path to the gateway goes through the given device. */
 export function listDownstreamDevices(mac: string, devices: readonly DeviceLink[]): readonly string[] {
   return devices.flatMap((device) => (listUplinkChain(device.mac, devices).includes(mac) ? [device.mac] : []));
 }
 
-/** Sorts each device before its uplink. The console comes last, because it reports on all the others. */
+/**
+ * Sorts devices so that each device comes before its uplink device. The console, which runs the controller, comes last, because it is
+ * needed to read the state of all other devices.
+ */
 export function sortDownstreamFirst<D extends Pick<NetworkDevice, 'mac' | 'uplink' | 'kind'>>(
   selected: readonly D[],
   devices: readonly DeviceLink[],
@@ -70,7 +76,7 @@ export function isNewerFirmware(version: string, than: string): boolean {
   return compareFirmwareVersions(version, than) > 0;
 }
 
-/** Two versions also match if only one of them includes a build number. */
+/** Compares two firmware versions for equality. A build number is ignored if only one of the versions includes it. */
 export function isSameFirmwareVersion(one: string, other: string): boolean {
   const [shorter = '', longer = ''] = [one, other].map((version) => version.replace(/^v/i, '')).sort((a, b) => a.length - b.length);
   return longer === shorter || longer.startsWith(`${shorter}.`);
@@ -80,11 +86,11 @@ export function isSameFirmwareVersion(one: string, other: string): boolean {
 export interface ListedDevice extends Pick<NetworkDevice, 'mac' | 'name' | 'model' | 'kind' | 'version' | 'newer'> {
   /** The name of the device's controller in the configuration. */
   readonly controller: string;
-  /** The device's name in the configuration; missing if it is not there. */
+  /** The device's name in proxroll's configuration. It is missing if the device is not configured. */
   readonly called?: string;
   /** The uptime in seconds when the device last reported. */
   readonly upForS?: number;
-  /** The name of the device it is connected to. */
+  /** The name of the upstream device that this device is connected to. */
   readonly uplink?: string;
   /** A description of the device's problem, if it has one. */
   readonly condition?: string;

@@ -4,7 +4,7 @@ export interface ServiceCheck {
   /** The check exactly as it is written in the configuration. */
   readonly text: string;
   readonly kind: 'http' | 'https' | 'tcp' | 'dns';
-  /** If this is missing, the check targets the patched machine itself. */
+  /** The host to connect to. If it is missing, the check connects to the machine that is being patched. */
   readonly host?: string;
   readonly port: number;
   /** The URL path for an HTTP check, or the name to resolve for a DNS check. */

@@ -2,8 +2,9 @@
 import { toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
 
 /**
- * `planned` is sent a day before the timer starts a run, `blocked` when a start is refused, and `failed` when the service ends with an
- * error. Another node sends `not-back` if the node that runs proxroll does not return from its reboot.
+ * The kinds of notification. `planned` is sent a day before the timer starts a run, `blocked` when a run is not allowed to start, and
+ * `failed` when the service ends with an error. `not-back` is sent by another node if the node that runs proxroll does not return from its
+ * reboot.
  */
 export const notificationKinds = [
   'planned',
@@ -36,7 +37,7 @@ export interface NotificationMessage {
   readonly facts: readonly NotificationFact[];
   /** A shorter replacement for `facts` that is used on small screens. */
   readonly brief?: readonly NotificationFact[];
-  /** The code of a check, pause or exit, which `proxroll explain` documents. */
+  /** The code of the failed check, the pause or the exit status. `proxroll explain` documents each code. */
   readonly code?: string;
   readonly links?: readonly NotificationLink[];
 }
@@ -51,7 +52,7 @@ export interface NotificationFact {
   readonly value: string;
 }
 
-/** The outcome comes first, as in `3 nodes patched (homelab)`, because a phone shows only about 40 characters. */
+/** Formats a subject such as `3 nodes patched (homelab)`. The outcome comes first, because a phone shows only about 40 characters. */
 export function formatNotificationSubject({ cluster, host, outcome }: Pick<NotificationMessage, 'cluster' | 'host' | 'outcome'>): string {
   return `${outcome} (${cluster === '' ? host : cluster})`;
 }
@@ -75,7 +76,10 @@ export function toShortNotification({ brief, ...message }: NotificationMessage):
   return brief === undefined ? message : { ...message, facts: brief };
 }
 
-/** Removes control characters that machines may have sent. Each fact becomes a single line, while the text keeps its line breaks. */
+/**
+ * Removes control characters from a notification, which may quote output from other machines. Each name-value pair in `facts` becomes a
+ * single line, while `text` keeps its line breaks.
+ */
 export function sanitizeNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
   const lines = (text: string) => text.split('\n').map(stripControlCharacters).join('\n');
   const sanitizeFacts = (facts: readonly NotificationFact[]) =>
@@ -90,8 +94,8 @@ export function sanitizeNotification({ brief, ...message }: NotificationMessage)
 }
 
 /**
- * Returns true if the notification can wait until morning, so a phone should make no sound. Timer runs and their advance notices usually
- * happen at night.
+ * Returns true if the notification is not urgent and should arrive without a sound. Scheduled runs and their advance notices usually happen
+ * at night, when a phone should not wake its owner.
  */
 export function isSilentNotification({ kind, severity }: Pick<NotificationMessage, 'kind' | 'severity'>): boolean {
   return kind !== 'test' && (severity === 'info' || kind === 'planned' || (kind === 'finished' && severity !== 'error'));
@@ -129,7 +133,7 @@ export function findUnknownPlaceholders(template: string): readonly string[] {
 /**
  * Replaces the placeholders in a template.
  *
- * @param escape - Is applied to each inserted value.
+ * @param escape - The function that escapes each inserted value.
  */
 export function renderWebhookTemplate(template: string, message: NotificationMessage, escape: (value: string) => string): string {
   return template.replaceAll(placeholderPattern, (whole, rawName: string) => {

@@ -72,8 +72,8 @@ export function receiverAcceptsMessage(
 }
 
 /**
- * The result of one delivery attempt. `later` should be retried, after `afterMs` if the receiver asked for a delay. `refused` would fail
- * again.
+ * The result of one delivery attempt. `later` means that the delivery should be retried, after `afterMs` if the receiver asked for a delay.
+ * `refused` means that a retry would fail too.
  */
 export type DeliveryResult =
   | { readonly kind: 'delivered' }

@@ -1,4 +1,4 @@
-/** The Prometheus exporters that Debian packages and that are useful without configuration. */
+/** Lists the Prometheus exporters that are available as Debian packages and are useful without any configuration. */
 
 /** On Debian 13 the exporters listen on these ports by default, on all addresses. */
 const defaultPorts = { node: 9100, process: 9256, blackbox: 9115 } as const;
@@ -11,7 +11,7 @@ export function getDefaultExporterPort(kind: ExporterName): number {
   return defaultPorts[kind];
 }
 
-/** Debian uses this one name for the package, the service, the binary and the file in `/etc/default`. */
+/** Returns the exporter's Debian package name. Its service, its binary and its file in `/etc/default` have the same name. */
 export function getExporterPackageName(kind: ExporterName): `prometheus-${ExporterName}-exporter` {
   return `prometheus-${kind}-exporter`;
 }

@@ -15,15 +15,15 @@ export interface PackageSet {
   readonly changes: readonly PackageChange[];
   readonly removals: readonly string[];
   readonly keptBack: readonly string[];
-  /** The packages in `keptBack` that are phased updates. They become available later without any action. */
+  /** The packages in `keptBack` that apt holds back as phased updates. apt offers these updates later without any action by the user. */
   readonly phased?: readonly string[];
-  /** The packages requested from apt as `name=version`. It is missing if everything is upgraded. */
+  /** The specific packages requested from apt, as `name=version`. The list is missing if all packages are upgraded. */
   readonly chosen?: readonly string[];
 }
 
 export const emptyPackageSet: PackageSet = { changes: [], removals: [], keptBack: [] };
 
-/** Packages that are kept back do not count, because nothing happens to them. */
+/** Returns true if apt would not install, upgrade or remove anything. Packages that apt keeps back are ignored. */
 export function isEmptyPackageSet(set: PackageSet): boolean {
   return set.changes.length === 0 && set.removals.length === 0;
 }
@@ -50,7 +50,10 @@ export function findDowngrades(set: PackageSet): readonly PackageChange[] {
   return set.changes.filter(({ from, to }) => from !== undefined && compareVersions(to, from) < 0);
 }
 
-/** apt adds a suffix for a foreign architecture (`libc6:i386`), but dpkg's lists do not. */
+/**
+ * Removes the architecture suffix from a name such as `libc6:i386`. apt prints the suffix for foreign architectures, but dpkg's lists do
+ * not.
+ */
 export function stripArchitecture(name: string): string {
   return name.replace(/:.*/s, '');
 }
@@ -72,7 +75,10 @@ export function diffPackageSets(oldSet: PackageSet, newSet: PackageSet): { reado
   return { added: text(after.filter((word) => !before.includes(word))), gone: text(before.filter((word) => !after.includes(word))) };
 }
 
-/** Returns true if every change in `current` was planned. After an interrupted upgrade, only a part of the plan is still pending. */
+/**
+ * Returns true if every change in `current` is also in `planned`. The sets need not be equal, because only some of the planned changes are
+ * still pending after an interrupted upgrade.
+ */
 export function isPackageSubset(current: PackageSet, planned: PackageSet): boolean {
   const plannedSpecs = new Set(listPackageSpecs(planned));
   return listPackageSpecs(current).every((word) => plannedSpecs.has(word));
@@ -107,7 +113,8 @@ export function findForbiddenRemovals(set: PackageSet, runningKernel: string | u
 }
 
 /**
- * Lists the removals that the configuration must allow. Old kernels are exempt, because apt already protects the important ones.
+ * Lists the package removals that need permission in the configuration but do not have it. Old kernels need no permission, because apt
+ * already protects the important kernels.
  *
  * @param allowed - Package names or patterns with `*`.
  */

@@ -1,7 +1,8 @@
 /** Compares package versions the way dpkg does. */
 
 /**
- * Compares runs of digits numerically and everything else by character, with `~` sorting before the end of the string.
+ * Compares two Debian package versions. Sequences of digits are compared numerically and everything else character by character, with `~`
+ * sorting before the end of the string.
  *
  * @returns A negative number if `a` is older than `b`, and 0 if they are equal.
  */
@@ -46,13 +47,15 @@ function compareParts(a: string, b: string): number {
   return 0;
 }
 
-/** Splits a version into alternating runs of non-digits and digits. The first run is always non-digits and may be empty. */
+/**
+ * Splits a version into alternating sequences of non-digits and digits. The first sequence always consists of non-digits and may be empty.
+ */
 function splitIntoRuns(text: string): readonly string[] {
   const parts: readonly string[] = text.match(/\d+|\D+/g) ?? [];
   return /^\D/.test(text) ? parts : ['', ...parts];
 }
 
-/** A run of digits, such as a timestamp, can be too long for a JavaScript number. */
+/** Compares two numbers as strings, because a number in a version, such as a timestamp, can be too long for a JavaScript number. */
 function compareDigits(a: string, b: string): number {
   const length = Math.max(a.length, b.length);
   const [paddedA, paddedB] = [a.padStart(length, '0'), b.padStart(length, '0')];

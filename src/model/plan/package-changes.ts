@@ -10,7 +10,7 @@ export interface PlannedPackageChange extends Omit<PackageChange, 'origin'> {
 
 export type PackageChangeWithChangelog = PlannedPackageChange & { readonly changelog: QueryResult<string> };
 
-/** The result is sorted by name. Machines that upgrade between the same two versions share one entry. */
+/** Lists the plan's package changes, sorted by name. Machines that upgrade a package between the same two versions share one entry. */
 export function listPlannedPackageChanges({ tracks, machines = [] }: Plan): readonly PlannedPackageChange[] {
   const found = new Map<string, PlannedPackageChange>();
   for (const { node, set } of [...tracks, ...machines])

@@ -1,7 +1,7 @@
 /**
- * Reduces a plan to the facts that an administrator approves: which machines are patched in which order, and what happens to them and to
- * their guests. Two plans with the same facts are the same plan. Migration targets, free memory and times are not facts, because they
- * change by the minute. Explanations are not facts either, so rewording one does not void an approval.
+ * Reduces a plan to the facts that an administrator approves: which machines are patched in which order, and what happens to those machines
+ * and their guests. Two plans with the same facts count as identical. Migration targets, free memory and times are left out, because they
+ * change constantly. Explanatory text is left out too, so that rewording it does not invalidate an approval.
  */
 import { createHash } from 'node:crypto';
 import { omitUndefined } from '../omit-undefined.ts';
@@ -11,15 +11,18 @@ import type { MachinePlan, NodePlan, Plan } from './plan.ts';
 import { fastRebootLabels, getShortStepKind, type ExporterRef, type MachineStep, type NetworkDeviceRef, type RebootStep } from './step.ts';
 
 interface PlanFact {
-  /** The name of the machine, or `order` for the order of all machines. */
+  /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
   readonly about: string;
-  /** The values that are hashed and compared. The first one says what kind of fact it is. */
+  /** The values that are hashed and compared to detect a changed plan. The first value is a tag that identifies the kind of entry. */
   readonly data: readonly unknown[];
-  /** The fact in words. It is only displayed. */
+  /** A human-readable description. It is used only for display and is not hashed. */
   readonly what: string;
   /** A variant of `what` with exact values, such as bytes instead of GiB. It appears in the output of `plan diff --json`. */
   readonly exactly?: string;
-  /** True if the fact follows from the available updates, so that `moved_packages: go-on` accepts a change in it. */
+  /**
+   * True if this part of the plan depends on which updates are available. The setting `moved_packages: go-on` accepts changes to such
+   * parts.
+   */
   readonly followsUpdates?: true;
 }
 
@@ -31,7 +34,7 @@ function listPlanFacts({ tracks, machines = [], left }: Plan): readonly PlanFact
     { about: 'order', data: ['order', order], what: order.join(', ') },
     ...tracks.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
-    // Why a machine is skipped is not hashed, because an unreachable machine may fail with a different error each time.
+    // The reason for skipping a machine is not hashed, because an unreachable machine may fail with a different error each time.
     ...left.map(({ subject, why }) => ({ about: subject, data: ['skipped'], what: `not planned: ${why}`, exactly: 'not planned' })),
   ];
 }
@@ -60,7 +63,10 @@ function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFa
   return facts;
 }
 
-/** A certificate needs no fact of its own: the machine's name identifies it, and the steps show whether it is renewed. */
+/**
+ * Lists the parts of a machine's plan that an approval covers. Nothing extra is listed for a certificate, because the machine's name
+ * identifies the certificate and the steps show whether it is renewed.
+ */
 function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFact[] {
   const { device, exporter } = steps[0] ?? {};
   return [
@@ -115,7 +121,7 @@ function hashFacts(facts: readonly PlanFact[]): string {
   return createHash('sha256').update(facts.map(getFactKey).join('\n')).digest('hex').slice(0, 12);
 }
 
-/** Returns the 12 hexadecimal digits by which users refer to a plan. */
+/** Returns the plan's digest, a hash of 12 hexadecimal digits that users type to identify the plan. */
 export function computePlanDigest(plan: Plan): string {
   return hashFacts(listPlanFacts(plan));
 }

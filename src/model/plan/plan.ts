@@ -4,14 +4,14 @@ import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
 
 export interface Plan {
-  /** The time of the cluster state that the plan was made from. */
+  /** The time when proxroll read the cluster state that this plan is based on. */
   readonly takenAtMs: number;
   /** The nodes in the order in which they are patched. The local node comes last. */
   readonly tracks: readonly NodePlan[];
   /** The guests, devices and other machines that are not cluster nodes, in the order in which they are patched. */
   readonly machines?: readonly MachinePlan[];
   readonly left: readonly SkippedMachine[];
-  /** Missing if no node is drained or the cluster has only one node. */
+  /** A summary of the planned guest migrations. It is missing if no node is drained or the cluster has only one node. */
   readonly moves?: MigrationPlanSummary;
 }
 
@@ -20,14 +20,14 @@ export interface NodePlan {
   readonly node: string;
   readonly steps: readonly Step[];
   readonly set: PackageSet;
-  /** The list is empty if no reboot is expected. */
+  /** The reasons why the node is expected to need a reboot. The list is empty if no reboot is expected. */
   readonly rebootReasons: readonly string[];
   /** True if the node is drained before its packages are upgraded. */
   readonly drained: boolean;
   readonly guests: readonly GuestEvacuation[];
   /**
-   * The migrations that drain the node, ordered so that each guest fits: first those that free capacity elsewhere, then the node's own
-   * guests. It is missing if no placement was found.
+   * The migrations that drain the node. Migrations that free memory on the target nodes come first, so that the node's own guests fit there
+   * afterwards. The list is missing if no way to place all guests was found.
    */
   readonly out?: readonly PlannedGuestMigration[];
   /** The migrations that bring guests back once the node is healthy. */
@@ -40,16 +40,19 @@ export interface MachinePlan {
   readonly stage: string;
   readonly node: string;
   readonly steps: readonly MachineStep[];
-  /** Machines with a lower number are patched first. Those without a number come last. */
+  /** The machine's position in the patch order. Machines with a lower number are patched first, and machines without a number come last. */
   readonly wave?: number;
-  /** True if the guest is patched before the nodes, because its node's turn restarts it anyway. */
+  /** True if the guest is upgraded before the nodes are, because patching its node restarts the guest anyway. */
   readonly beforeNodes?: true;
   /**
-   * For a guest that is upgraded before its node: the check to run right after the upgrade, while its remaining steps wait for the
-   * node.
+   * The check that runs immediately after the upgrade of a guest that is upgraded before its node. The guest's remaining steps run later,
+   * once the node has been patched.
    */
   readonly precheck?: MachineStep;
-  /** The restart to add if the upgrade turns out to need one. It is missing if a restart is already planned or is not allowed. */
+  /**
+   * A restart step that is added if the upgrade turns out to require a restart. It is missing if a restart is already planned or is not
+   * allowed.
+   */
   readonly lateRestart?: MachineStep;
   /** True if other machines depend on this one, so no other machine is patched at the same time. */
   readonly alone?: true;
@@ -61,8 +64,8 @@ export interface MachinePlan {
 }
 
 /**
- * Lists the guests that leave the node before its upgrade. If the drain step has `sparesStopped`, guests that are merely shut down for
- * the reboot keep running during the upgrade and are not listed.
+ * Lists the guests that are moved off the node or stopped before its upgrade. If the drain step has `sparesStopped` set, guests that only
+ * need to be shut down for the reboot keep running during the upgrade, so they are not listed.
  */
 export function listGuestsLeavingBeforeUpgrade({ steps, guests }: Pick<NodePlan, 'steps' | 'guests'>): readonly GuestEvacuation[] {
   const isSpared = steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
@@ -77,12 +80,15 @@ export interface GuestEvacuation {
   readonly vmid: number;
   readonly title: string;
   readonly way: EvacuationMethod;
-  /** True if the guest is restarted. Plans of 0.1.0 lack this field. */
+  /** True if the guest is restarted. Plans saved by proxroll 0.1.0 do not have this field. */
   readonly restarts?: true;
   readonly memoryBytes?: number;
 }
 
-/** The target is checked again just before the migration, and a different one is chosen if the guest no longer fits. */
+/**
+ * A planned guest migration. The target node is checked again just before the migration, and another node is chosen if the guest no longer
+ * fits.
+ */
 export interface PlannedGuestMigration {
   readonly vmid: number;
   readonly title: string;
@@ -96,23 +102,29 @@ export type MigrationPlanSummary =
   | {
       readonly kind: 'planned';
       readonly movedBytes: number;
-      /** No possible plan could migrate fewer bytes than this. */
+      /** A theoretical lower bound for the number of bytes that any plan would have to migrate. */
       readonly boundBytes: number;
       readonly without: GreedyPlacementBaseline;
       /**
-       * Gaps in redundancy: if the node `also` failed while `node` reboots, the remaining nodes would lack `missingBytes` of memory
-       * for the guests.
+       * The cases in which the cluster could not absorb a second node failure. If the node named in `also` failed while `node` is
+       * rebooting, the remaining nodes would be `missingBytes` short of the memory that the guests need.
        */
       readonly spare: readonly { readonly node: string; readonly also: string; readonly missingBytes: number }[];
     }
-  /** No placement was found. `impossible` means that none exists, and `not-found` that the search hit its limit. */
+  /**
+   * The planner found no way to fit the guests on the other nodes. `impossible` means that no way exists, and `not-found` means that the
+   * search stopped at its limit.
+   */
   | {
       readonly kind: 'impossible' | 'not-found';
       readonly node: string;
       readonly missingBytes: number;
       /** The titles of the guests that fit nowhere, if known. */
       readonly guests: readonly string[];
-      /** The node to which the HA manager would send the first of these guests anyway, because it counts services and not memory. */
+      /**
+       * The node to which the HA manager would migrate the first guest that fits nowhere. The HA manager picks a node regardless, because
+       * it balances by the number of services and ignores memory.
+       */
       readonly sentTo?: string;
       readonly without: GreedyPlacementBaseline;
     };
@@ -132,7 +144,7 @@ export interface SkippedMachine extends SkipReason {
 
 export interface SkipReason {
   readonly why: string;
-  /** What the user can do to have the machine patched. It is missing if no action is needed, and in plans of 0.1.0. */
+  /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
   readonly lift?: string;
   /** True if the machine is skipped because it needs nothing. Use {@link isUpToDate} to read it. */
   readonly upToDate?: true;
@@ -143,7 +155,9 @@ export const nodeUpToDateReason = 'nothing pending, no reboot due';
 export const noUpdatesSkipReason = { why: nodeUpToDateReason, upToDate: true } as const;
 export const certificateNotDueReason = { why: 'valid for long enough', upToDate: true } as const;
 
-/** Plans and journals of 0.3.0 and earlier have no `upToDate` field, and always used one of these sentences. */
+/**
+ * Plans and journals saved by 0.3.0 and earlier have no `upToDate` field. They mark an up-to-date machine with one of these skip reasons.
+ */
 const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
 
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */

@@ -2,7 +2,7 @@
 import type { NodeStepKind } from './step.ts';
 
 export interface StepTraits {
-  /** The step's timeout is the sum of these `deadlines` settings. */
+  /** The keys in the `deadlines` section of the configuration whose values are added up to give the step's timeout. */
   readonly deadlineKeys: readonly ('refresh' | 'fetch' | 'maintenance' | 'drain' | 'guest' | 'upgrade' | 'reboot' | 'rejoin')[];
   /** The key of the `attempts` setting that limits retries of the step. */
   readonly attempts: 'refresh' | 'fetch' | 'upgrade' | 'reboot' | 'other';
@@ -12,7 +12,10 @@ export interface StepTraits {
   readonly silent?: true;
   /** A phrase that completes "waiting for …" in progress messages. */
   readonly awaited: string;
-  /** The estimated duration in seconds, used until it has been measured. It is missing if the duration depends on the guests. */
+  /**
+   * The step's estimated duration in seconds, used until a real duration has been measured. It is missing if the duration depends on the
+   * guests.
+   */
   readonly usuallyS?: number;
   readonly work: StepCategory;
   /** True if the step returns a node to normal operation, so it still runs after a cancellation was requested. */

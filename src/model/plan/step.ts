@@ -1,6 +1,6 @@
 /**
- * Steps are plain data: a plan lists them, the journal records them, and their stage's handlers execute them. A step has the same id, such
- * as `pve/pve2/reboot`, in the plan, journal, log and report.
+ * Defines the steps of a run. Steps are plain data: a plan lists them, the journal records them, and step handlers execute them. A step has
+ * the same id, such as `pve/pve2/reboot`, in the plan, journal, log and report.
  */
 import type { ExporterName } from '../packages/exporter.ts';
 import type { GuestKind, NamedGuest } from '../guests/guest.ts';
@@ -22,7 +22,7 @@ interface StepWithKind<K extends string> extends StepBase {
 }
 
 export type RefreshStep = StepWithKind<'refresh'>;
-/** Downloads what will be installed, on all nodes before the first one is changed. */
+/** Downloads the packages to be installed. This step runs on all nodes before any node is changed. */
 export interface FetchStep extends StepWithKind<'fetch'> {
   /** The packages to download, as `name=version`. All pending packages are downloaded if it is missing. */
   readonly chosen?: readonly string[];
@@ -32,14 +32,17 @@ export interface DrainStep extends StepWithKind<'drain'> {
   /** If true, guests that have to be shut down keep running until the `stop-guests` step. */
   readonly sparesStopped?: true;
 }
-/** Shuts down the last guests right before the reboot. */
+/** Shuts down the guests that are still running on the node, immediately before the reboot. */
 export type StopGuestsStep = StepWithKind<'stop-guests'>;
 /** Sets Ceph's `noout` flag for this host, so that Ceph does not rebalance while its OSDs are down. */
 export type SetNooutStep = StepWithKind<'protect'>;
 export interface UpgradeStep extends StepWithKind<'upgrade'> {
   /** The changes that apt simulated. The real upgrade must install exactly these. */
   readonly set: PackageSet;
-  /** True if a reboot interrupted this run's own upgrade, so any half-installed packages were caused by this run. */
+  /**
+   * True if this run's upgrade was interrupted by a reboot. Any half-installed packages then come from that upgrade and not from an older
+   * problem.
+   */
   readonly wholeBefore?: true;
 }
 /** `soft` restarts only userspace. `quick` uses kexec to start the next kernel, which skips the firmware and the boot loader. */
@@ -47,28 +50,28 @@ export type FastRebootMethod = 'soft' | 'quick';
 export const fastRebootLabels: Readonly<Record<FastRebootMethod, string>> = { soft: 'soft reboot', quick: 'quick boot' };
 
 export interface RebootStep extends StepWithKind<'reboot'> {
-  /** Missing if it is unknown which kernel will boot, in which case any kernel is accepted. */
+  /** The kernel that should be running after the reboot. If it is unknown, this field is missing and any kernel is accepted. */
   readonly expectedKernel?: string;
   /** If set, the boot loader starts the expected kernel for this one boot only. */
   readonly trial?: KernelTrial;
-  /** Missing for a normal reboot. */
+  /** The fast reboot method to use. It is missing for a normal reboot. */
   readonly by?: FastRebootMethod;
-  /** The faster methods that the configuration allows, each with the reason why it is not used. */
+  /** The faster reboot methods that the configuration allows but that are not used, each with the reason. */
   readonly insteadOf?: readonly { readonly by: FastRebootMethod; readonly why: string }[];
 }
-/** Sets the new kernel to boot once, so that a power cycle brings back the current one. */
+/** Configures the boot loader to start the new kernel only once, so that a power cycle returns the node to the current kernel. */
 export interface TryKernelStep extends StepWithKind<'try-kernel'> {
   readonly trial: KernelTrial;
 }
 /** Makes the new kernel the default once the node is healthy. */
 export type KeepKernelStep = StepWithKind<'keep-kernel'>;
-/** Waits until the node is as healthy as before. */
+/** Waits until the node is as healthy as it was before it was patched. */
 export interface RejoinStep extends StepWithKind<'rejoin'> {
   readonly before: NodeHealthBaseline;
 }
 export type UnsetNooutStep = StepWithKind<'protect-off'>;
 export type MaintenanceOffStep = StepWithKind<'maintenance-off'>;
-/** Moves guests back and starts stopped ones. */
+/** Migrates guests back to the node and starts the guests that were stopped. */
 export interface ReturnGuestsStep extends StepWithKind<'return'> {
   /** The guests to bring back. If it is missing, all guests that left the node or made room for its guests are brought back. */
   readonly vmids?: readonly number[];
@@ -80,7 +83,7 @@ export interface ArmRebootAlertStep extends StepWithKind<'guard-on'> {
 export type DisarmRebootAlertStep = StepWithKind<'guard-off'>;
 export interface CleanUpStep extends StepWithKind<'clean-up'> {
   readonly what: 'none' | 'kernels' | 'autoclean' | 'autoremove';
-  /** The kernel that ran before the node's turn, which is kept as a fallback. It is missing if unknown. */
+  /** The kernel that was running before the node was patched, which is kept as a fallback. It is missing if unknown. */
   readonly kernelBefore?: string;
 }
 /** Stops ProxLB on the node, or disables the HA manager's balancer, for the duration of the run. */
@@ -93,8 +96,8 @@ export interface BalancerOnStep extends StepWithKind<'balancer-on'> {
 }
 
 /**
- * A step for a machine that is not a cluster node. The step holds all the data that reports show, so reports need no code from the
- * stage that planned it.
+ * A step for a machine that is not a cluster node, such as a guest or a network device. The step contains all the data that reports show,
+ * so the reporting code does not depend on the code that planned the step.
  */
 export interface MachineStep extends StepBase {
   /** The stage name followed by the step name, such as `guests:restart`. */
@@ -112,7 +115,7 @@ export interface MachineStep extends StepBase {
   readonly exporter?: ExporterRef;
   /** True if the machine is the cluster's quorum device. */
   readonly isVoting?: boolean;
-  /** Guests with disks on the machine, which are shut down for its turn. */
+  /** The guests whose disks are stored on this machine. They are shut down while the machine is patched. */
   readonly dependants?: readonly DependentGuest[];
 }
 
@@ -168,8 +171,8 @@ export type StepKind = Step['kind'];
 export type NodeStepKind = NodeStep['kind'];
 
 /**
- * The state of a node before its turn, which it must regain afterwards. Optional fields are missing in older journals and are then not
- * compared.
+ * The state of a node before it is patched. The node must return to this state afterwards. Journals from older releases lack the optional
+ * fields, which are then not compared.
  */
 export interface NodeHealthBaseline {
   readonly bootId: string;
@@ -195,7 +198,7 @@ export function listFastRebootRefusals({ insteadOf = [] }: Pick<RebootStep, 'ins
   return insteadOf.map(({ by, why }) => `no ${fastRebootLabels[by]}: ${why}`);
 }
 
-/** Returns `undefined` for a normal reboot and for all other steps. */
+/** Returns the fast reboot method of a reboot step. Returns `undefined` for a normal reboot and for all other steps. */
 export function getFastRebootMethod(step: Step): FastRebootMethod | undefined {
   return step.kind === 'reboot' ? step.by : undefined;
 }

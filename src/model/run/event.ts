@@ -25,10 +25,13 @@ export type RunEvent =
       readonly stages?: readonly string[];
       /** The digest of the approved plan. The run executes no other plan. */
       readonly approved?: string;
-      /** Missing if an operator started the run, and in journals of 0.3.0 and earlier. */
+      /**
+       * Set if the systemd timer started the run. It is missing if a user started the run, and in journals written by 0.3.0 and earlier.
+       */
       readonly trigger?: 'timer';
       /**
-       * If set, nothing is installed. Either `all` nodes reboot (`--reboot-only`), or only those where a reboot is `due` (`upgrade: none`).
+       * If this is set, the run only reboots nodes and installs nothing. `all` reboots every node (`--reboot-only`), and `due` reboots only
+       * the nodes that need it (`upgrade: none`).
        */
       readonly rebootOnly?: 'all' | 'due';
       readonly findings?: readonly Finding[];
@@ -53,17 +56,17 @@ export type RunEvent =
       readonly type: 'steps.planned';
       readonly wave: StepGroupId;
       readonly steps: readonly Step[];
-      /** The state of the node before its turn. */
+      /** The node's health before it was patched. */
       readonly before?: NodeHealthBaseline;
-      /** The reason why a due reboot is skipped. */
+      /** The reason why the node is not rebooted although it needs a reboot. */
       readonly left?: string;
       readonly failed?: FailedMachinePatch;
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
   /**
-   * Written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out whether the
-   * step took effect.
+   * This event is written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out
+   * whether the step took effect.
    */
   | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepRecoveryData }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
@@ -80,8 +83,8 @@ export type RunEvent =
   /** A temporary change was reverted. `gone` means that the guest no longer exists. */
   | { readonly type: 'loan.returned'; readonly loan: TemporaryChange; readonly detail?: string; readonly gone?: true }
   /**
-   * Records which health probes each guest passed before being restarted. `turn` names the node or machine whose patching restarts the
-   * guests.
+   * Records which health checks each guest passed before it was restarted. `turn` is the name of the node or other machine that is being
+   * patched, which is what causes the restart.
    */
   | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestHealthBaseline[] }
   /** Written before a guest is migrated, stopped or started. */
@@ -102,9 +105,9 @@ export type RunEvent =
       readonly title: string;
       readonly on: string;
       readonly detail: string;
-      /** There is no sign that the command ever ran, so a retry does not count as a second attempt. */
+      /** Set to false if there is no sign that the command ever ran. A retry then does not count as a second attempt. */
       readonly begun?: false;
-      /** The guest is stopped, and nothing except this run will start it again. */
+      /** True if the guest is stopped and will stay stopped unless this run starts it again. */
       readonly down?: true;
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
@@ -118,11 +121,11 @@ export type RunEvent =
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
-      /** The node could not be drained, so the run continued without it. */
+      /** True if the node could not be drained, so the run skipped it and continued. */
       readonly givenUp?: true;
       /** True if patching failed. It is only set for machines that are not cluster nodes. */
       readonly failed?: true;
-      /** True if the node turned out to need nothing when its turn came. */
+      /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
     }
   | {
@@ -151,10 +154,14 @@ export type RunEvent =
       readonly after?: PostRunGuestCheck;
       readonly unhealthy?: readonly HealthProblem[];
     }
-  /** The run was ended early. If `refused` is set, no user cancelled it: its plan was not allowed to run, and `refused` says why. */
+  /**
+   * The run ended early. If `refused` is set, the run was not cancelled by a user; its plan was rejected, and `refused` gives the reason.
+   */
   | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
 
-/** The cluster's votes: those present now, those needed for quorum, and those left if the node with the most votes also fails. */
+/**
+ * The cluster's quorum votes: how many are present, how many are needed, and how many would remain if the node with the most votes failed.
+ */
 export interface QuorumVotes {
   readonly present: number;
   readonly needed: number;
@@ -170,19 +177,21 @@ export interface FailedMachinePatch {
   readonly undone: string;
 }
 
-/** The location of a guest that the HA manager moves. Such a guest has no `guest.leaving` or `guest.arrived` events. */
+/**
+ * The current node of a guest that the HA manager migrates. The journal has no `guest.leaving` or `guest.arrived` events for such a guest.
+ */
 export interface HaManagedGuest extends NamedGuest {
   readonly on: string;
 }
 
 /**
- * A wave is a group of steps that are planned together.
+ * Identifies a group of steps that are planned together. The journal calls such a group a wave.
  *
  * - `before:NODE`: the node's steps up to and including the upgrade.
  * - `after:NODE`: the remaining steps, planned once the result of the upgrade is known.
- * - `again:NODE`: steps that are repeated because a pause before the reboot reverted them.
- * - `turn:MACHINE`: the whole turn of a machine that is not a node.
- * - `undo:MACHINE`: the steps that undo a failed turn.
+ * - `again:NODE`: steps that are repeated because their changes were reverted when the run paused before the reboot.
+ * - `turn:MACHINE`: all steps that patch a machine that is not a node.
+ * - `undo:MACHINE`: the steps that roll such a machine back after a failure.
  */
 export type StepGroupId =
   | RunWideStepGroupId
@@ -193,8 +202,8 @@ export type StepGroupId =
   | `undo:${string}`;
 
 /**
- * `refresh-machines` updates the package lists of machines that are not nodes. `put-back` reverts temporary changes when a run pauses or
- * ends.
+ * Identifies a group of steps that belongs to the whole run and not to one machine. `refresh-machines` updates the package lists of
+ * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends.
  */
 export type RunWideStepGroupId = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'put-back';
 
@@ -236,7 +245,7 @@ export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEve
   return givenUp ?? left.some((why) => why.startsWith('given up: '));
 }
 
-/** Lists what a finished turn left undone. A node that was skipped because it is up to date has nothing left. */
+/** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
 export function listRemainingWork({ upToDate, left }: Pick<EventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
   return upToDate === true ? [] : left.filter((why) => !isUpToDate({ why }));
 }

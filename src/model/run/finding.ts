@@ -1,6 +1,6 @@
 /** A finding is the result of a check. All findings are collected first, so that the user sees every problem at once. */
 
-/** `blocker` and `unknown` keep a run from starting or continuing. A `warning` is reported, and the run continues. */
+/** A finding with the severity `blocker` or `unknown` prevents a run from starting or continuing. A `warning` is only reported. */
 export type FindingSeverity = 'blocker' | 'unknown' | 'warning' | 'info';
 
 export interface Finding {
@@ -13,13 +13,13 @@ export interface Finding {
   readonly seen: string;
   /** What the user should do next. It is empty only for `info` findings. */
   readonly next: string;
-  /** The advice as a list of alternatives, simplest first. It is present if one of them is a configuration change. */
+  /** The possible fixes as a structured list, simplest first. The list is present only if at least one fix is a configuration change. */
   readonly fixes?: readonly SuggestedFix[];
   /** The titles of the affected guests, such as `vm 101 (web)`, if the finding covers several. */
   readonly guests?: readonly string[];
-  /** True if the cause is temporary and clears within minutes or hours, such as a backup. A run in progress waits for it. */
+  /** True if the cause, such as a running backup, goes away within minutes or hours. A run that is in progress waits until it does. */
   readonly passes?: true;
-  /** The run can start, but leaves a node without the reboot that it needs. */
+  /** True if the run can start but will not reboot a node that needs a reboot. */
   readonly leavesReboot?: true;
 }
 
@@ -30,7 +30,7 @@ export function isBlockingFinding(finding: Finding): boolean {
 /** The explanation of a check, pause or exit code. `proxroll explain` prints it, and `docs/problems.md` is generated from it. */
 export interface ProblemCodeExplanation {
   readonly means: string;
-  /** Empty if no action is needed. */
+  /** How to fix the problem. The text is empty if no action is needed. */
   readonly fix: string;
   /** Further details, such as thresholds and exceptions. */
   readonly more?: string;
@@ -38,7 +38,7 @@ export interface ProblemCodeExplanation {
 
 export interface SuggestedFix {
   readonly how: string;
-  /** Lines to add to the configuration file. Each of them can be appended to any existing content. */
+  /** The lines to add to the configuration file. Each line can be appended to the file, whatever the file already contains. */
   readonly lines?: readonly string[];
   /** True if this fix means that the affected guests are down while their node reboots. */
   readonly shutsDown?: true;

@@ -1,11 +1,14 @@
-/** Types for comparing the health of a machine before and after it is patched. Both are stored in the journal. */
+/** Types for comparing a machine's health before and after it is patched. The baseline and the problems found are stored in the journal. */
 import type { NamedGuest } from '../guests/guest.ts';
 
 /** Records which probes succeeded in a guest before the run restarted it. */
 export interface GuestHealthBaseline extends NamedGuest {
-  /** The names of the probes that succeeded: its guest agent, and its `checks` as they are written in the configuration. */
+  /**
+   * The names of the probes that succeeded. A probe is either the guest agent or an entry of the guest's `checks` setting, as written
+   * there.
+   */
   readonly probes: readonly string[];
-  /** The address at which its checks succeeded. */
+  /** The guest's address at which its configured checks succeeded. */
   readonly address?: string;
 }
 

@@ -65,15 +65,17 @@ export interface PauseReason {
   readonly what: string;
   readonly seen: string;
   readonly next: string;
-  /** The kernel errors that caused the pause. Resuming the run accepts them. */
+  /** The kernel errors that caused the pause. If the user resumes the run, these errors are treated as accepted. */
   readonly kernelErrors?: readonly string[];
-  /** The VMIDs of the stopped or unresponsive guests that caused the pause. Resuming the run accepts their state. */
+  /**
+   * The VMIDs of the stopped or unresponsive guests that caused the pause. If the user resumes the run, their state is treated as accepted.
+   */
   readonly guestsDown?: readonly number[];
 }
 
 /**
- * A pause reason whose advice may depend on the command that tries again. That command is `proxroll resume` if the run pauses, but a
- * different one if the run continues without the machine.
+ * A pause reason whose advice can be a function of the retry command. The retry command is `proxroll resume` if the run pauses, and a
+ * different command if the run skips the machine and continues.
  */
 export interface PauseReasonTemplate extends Omit<PauseReason, 'next'> {
   readonly next: string | ((retryCommand: string) => string);

@@ -1,11 +1,11 @@
-/** Types for the results of `proxroll rehearse`. Times are in milliseconds since the start of the rehearsal. */
+/** Types for the results of `proxroll rehearse`, which simulates a run. Times are in milliseconds since the start of the simulation. */
 import type { EventPayload } from './event.ts';
 import type { Finding } from './finding.ts';
 import type { Plan } from '../plan/plan.ts';
 
 /**
- * The progress of a rehearsal. It first simulates a whole run and counts `nodes`. If single faults were requested, it then tries each
- * of them and counts `faults`.
+ * The progress of a rehearsal (a simulated run). The first phase simulates a whole run and counts `nodes`. The optional second phase
+ * injects one fault at a time and counts `faults`.
  */
 export interface RehearsalProgress {
   readonly of: 'nodes' | 'faults';
@@ -16,7 +16,7 @@ export interface RehearsalProgress {
 
 export interface RehearsalTranscriptLine {
   readonly atMs: number;
-  /** The subject is `proxroll`, `cluster`, the name of a node or guest, or `!` for an injected fault. */
+  /** What the line is about: `proxroll`, `cluster`, the name of a node or guest, or `!` for an injected fault. */
   readonly subject: string;
   readonly text: string;
   readonly level: 'info' | 'warning' | 'err';
@@ -27,7 +27,7 @@ export interface RehearsalTranscriptLine {
 export interface ClusterSpareCapacity {
   readonly node: string;
   readonly atMs: number;
-  /** Missing on a standalone node. */
+  /** The quorum votes that remain while the node is down, and the votes needed. This field is missing on a standalone node. */
   readonly votes?: { readonly left: number; readonly needed: number };
   /** The remaining node with the least free memory. */
   readonly memory?: { readonly node: string; readonly freeBytes: number };
@@ -35,14 +35,14 @@ export interface ClusterSpareCapacity {
 
 export type RehearsalEnd =
   | { readonly kind: 'finished' }
-  /** The rehearsal was cut short, because the run continued as planned after the fault. */
+  /** The simulation was stopped early, because the run continued as planned after the injected fault. */
   | { readonly kind: 'goes-on' }
   | { readonly kind: 'nothing-to-do' }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   | ({ readonly kind: 'paused' } & Pick<EventPayload<'run.paused'>, 'code' | 'step' | 'what' | 'seen' | 'next'>)
-  /** The node that runs proxroll is off. */
+  /** The simulation ended because the node that runs proxroll is powered off. */
   | { readonly kind: 'away'; readonly node: string }
-  /** These outcomes occur only in scenarios that provoke them. */
+  /** The run was cancelled, or another run was in progress. This happens only if a scenario file causes it on purpose. */
   | { readonly kind: 'abandoned' | 'busy' }
   /** These outcomes indicate a bug in proxroll or in the simulator. */
   | { readonly kind: 'stuck' | 'failed'; readonly why: string };
@@ -68,11 +68,11 @@ export interface RehearsalResult {
   readonly tookMs: number;
 }
 
-/** Describes how the run ended after one fault was injected at one moment. */
+/** Describes how a simulated run ended after a single fault was injected. */
 export interface FaultOutcome {
-  /** The fault in the syntax of `--fail`. */
+  /** The fault, written as an argument for the `--fail` option. */
   readonly words: string;
-  /** The kind of target, such as `a node` or `a VM`. `fault` says what happens to it, such as `never returns`. */
+  /** The kind of machine that the fault affects, such as `a node` or `a VM`. `fault` says what happens, such as `never returns`. */
   readonly who: string;
   readonly fault: string;
   readonly struck: string;
@@ -86,7 +86,9 @@ export interface FaultOutcome {
 
 export interface SingleFaultResults {
   readonly outcomes: readonly FaultOutcome[];
-  /** Faults are tried on only one of several similar machines. These notes say which, such as `pve2 stands for pve3 and pve4`. */
+  /**
+   * If several machines are similar, faults are simulated on only one of them. These notes name it, as in `pve2 stands for pve3 and pve4`.
+   */
   readonly sampled: readonly string[];
   /** The nodes that the run never reaches, so no faults were tried on them. */
   readonly unreached: readonly string[];
@@ -94,9 +96,9 @@ export interface SingleFaultResults {
 
 export interface RehearsalReport {
   readonly cluster: string;
-  /** The time at which the real cluster was observed, in milliseconds since the epoch. It is missing for a scenario. */
+  /** The time when the real cluster's state was read, in milliseconds since the epoch. It is missing if a scenario file was simulated. */
   readonly takenAtMs?: number;
-  /** When the next maintenance window opens, if the rehearsal begins then. */
+  /** The start of the next maintenance window. It is set if the simulated run begins at that time. */
   readonly beginsAtMs?: number;
   /** How the simulated cluster differs from the real one. */
   readonly missing: readonly string[];
@@ -105,6 +107,6 @@ export interface RehearsalReport {
   /** The differences between the result and what the scenario expects. */
   readonly problems: readonly string[];
   readonly singleFaults?: SingleFaultResults;
-  /** The simulated cluster and its faults as a scenario file, if asked for. */
+  /** The simulated cluster and its faults in the format of a scenario file. It is present only if the user requested it. */
   readonly scenarioText?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * A temporary change is one that the run reverts later; the journal and the CLI call it a loan. It is journaled before it is made, so that
- * any later process can revert it, even after a power cut.
+ * A temporary change is a change that the run reverts later, such as enabling HA maintenance mode. The journal and the CLI call it a loan.
+ * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import type { KernelTrial } from '../cluster/node.ts';
@@ -23,11 +23,14 @@ export type TemporaryChange =
   | NodeChangeBase<'ha-maintenance' | 'noout' | 'proxlb'>
   /** The HA manager's balancer is disabled. `crs` is the original value in datacenter.cfg, and `during` is the temporary one. */
   | (NodeChangeBase<'rebalance'> & { readonly crs: string; readonly during: string })
-  /** A new kernel is on trial. `before` is the boot loader's default kernel, and `bootId` identifies the boot in which it was pinned. */
+  /**
+   * A new kernel is being tested with a one-time boot. `before` is the kernel pinned as the boot loader's default, and `bootId` identifies
+   * the boot during which it was pinned.
+   */
   | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrial)
   /**
-   * A systemd timer on `node` sends an alert if the rebooting node, `awaited`, does not come back. If `told` is set, the timer's file
-   * in `/run` may contain notification secrets.
+   * A systemd timer on `node` sends an alert if the node named in `awaited` does not come back from its reboot. If `told` is set, the
+   * timer's file in `/run` may contain the secrets of notification receivers.
    */
   | (NodeChangeBase<'guard'> & { readonly awaited: string; readonly unit: string; readonly told?: true })
   | (GuestChangeBase<'guest-moved'> & {
@@ -42,22 +45,24 @@ export type TemporaryChange =
     })
   | (GuestChangeBase<'guest-stopped'> & {
       /**
-       * Set if the guest was stopped because the server of its disks is being patched, and holds the name of that server. Missing if
-       * the guest was stopped to patch its own node or the guest itself.
+       * The name of the storage server that holds the guest's disks, if the guest was stopped because that server is being patched. It is
+       * missing if the guest was stopped to patch its own node or the guest itself.
        */
       readonly sake?: string;
       /** The time at which the guest was asked to shut down, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
-      /** The node on which the guest was still running, if that is not `home`. */
+      /** The node on which the guest was still running, if that node differs from `home`. */
       readonly on?: string;
     })
-  /** The guest's policy lets it go down with its node, and it must be running again afterwards. */
+  /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
   /** The guest was stopped through the HA manager. `requested` is its previous HA state. */
   | (GuestChangeBase<'ha-stopped'> & { readonly requested: string })
   /** The HA manager moved the guest and will not move it back, because failback is disabled. */
   | GuestChangeBase<'ha-moved'>
-  /** Services of a machine that is not a node are offline while it is patched. `back` is the step that brings them online again. */
+  /**
+   * The services of a machine that is not a cluster node were taken offline for patching. `back` is the step that brings them online again.
+   */
   | (NodeChangeBase<'closed'> & {
       /** The names of the datastores or services that are offline. */
       readonly doors: readonly string[];

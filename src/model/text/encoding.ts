@@ -15,7 +15,7 @@ function decodeByByteOrderMark(bytes: Uint8Array): string {
   return new TextDecoder('utf-8').decode(bytes);
 }
 
-/** Encodes text so that it can be appended to a file with the given content. */
+/** Encodes `text` in the same encoding as the file content in `bytes`, so that the text can be appended to that file. */
 export function encodeToMatchFile(bytes: Uint8Array, text: string): Uint8Array {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return Buffer.from(text, 'utf16le');
@@ -28,13 +28,16 @@ function swapBytePairs(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Cleans up a file that a command has already decoded as UTF-8. If the file was UTF-16, its ASCII characters are separated by NUL bytes.
+ * Normalizes file content that has already been decoded as UTF-8. If the file was really UTF-16, the decoded text has NUL characters
+ * between its ASCII characters, and these are removed.
  */
 export function normalizeFileReadAsUtf8(text: string): string {
   return (text.includes('\0') ? text.replaceAll(/[\0\ufffd]/g, '') : text).replace(/^\ufeff/, '').replaceAll(/\r\n?/g, '\n');
 }
 
-/** Returns a phrase that explains a value's encoding problem. It is meant to follow the name of the value. */
+/**
+ * Describes what is wrong with the encoding of a text, if anything. The phrase has no subject, so the caller puts the value's name first.
+ */
 export function findEncodingProblem(text: string): string | undefined {
   if (text.includes('\0')) return 'is not UTF-8 text (UTF-16 without a byte-order mark?): save it as UTF-8';
   if (text.includes('\ufffd')) return 'contains a character that is not valid UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8';

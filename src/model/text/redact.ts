@@ -31,8 +31,8 @@ export function redactLikelySecrets(text: string): string {
 }
 
 /**
- * Creates a function that removes the given secrets and anything that is clearly a secret. It also finds them when they are URL-encoded,
- * JSON-escaped, HTML-escaped or wrapped across lines.
+ * Creates a function that redacts the given secrets and anything else that is clearly a secret. The given secrets are also found when they
+ * are URL-encoded, JSON-escaped, HTML-escaped or wrapped across lines.
  */
 export function createRedactor(secrets: readonly string[]): (text: string) => string {
   const forms = new Set(
@@ -64,7 +64,7 @@ function escapeLikeHtml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;').replaceAll("'", '&#39;');
 }
 
-/** Any whitespace matches a space in the secret, because text may be wrapped at spaces. */
+/** Builds a regular expression for a secret. A space in the secret matches any whitespace, because the text may have been line-wrapped. */
 function toSecretPattern(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/\s+/g, '\\s+');
 }

@@ -1,4 +1,4 @@
-/** Longer lists end with "and N more". */
+/** A list with more names than this is cut off and ends with "and N more". */
 const maxListedNames = 12;
 
 export function formatTruncatedList(names: readonly string[]): string {

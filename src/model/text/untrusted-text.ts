@@ -27,7 +27,10 @@ export function isValidPackageChange({ name, from, to }: { readonly name: string
 const controlCharacter = /(?![\ufe00-\ufe0f])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}]/gu;
 const controlCharacterRun = new RegExp(`(?:${controlCharacter.source})+`, 'gu');
 
-/** Matches binary data by its many replacement characters. Text in a legacy encoding has them too, but never so close together. */
+/**
+ * Detects binary data by its dense sequence of U+FFFD replacement characters. Text in a legacy encoding also contains such characters, but
+ * never this close together.
+ */
 const binaryDataPattern = /\ufffd(?:[^\ufffd]{0,10}\ufffd){15,}[^\s\ufffd]{0,10}/gu;
 
 /**
@@ -40,10 +43,10 @@ export function toSingleLine(text: string, maxLength = Number.POSITIVE_INFINITY)
   return stripControlCharacters(text).replace(binaryDataPattern, '(no text)').trim();
 }
 
-/** A reason that quotes a machine's output is limited to this length, because it is copied into every plan, journal and mail. */
+/** The maximum length of an error reason that quotes a machine's output. The reason is copied into every plan, journal and e-mail. */
 export const maxReasonLength = 2000;
 
-/** Replaces each run of control characters with a space. */
+/** Replaces each sequence of control characters with a single space. */
 export function stripControlCharacters(text: string): string {
   return text.replace(controlCharacterRun, ' ');
 }

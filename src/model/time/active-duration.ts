@@ -3,7 +3,7 @@ import { formatDuration } from '../text/format.ts';
 
 export interface TimeInterval {
   readonly startedAtMs: number;
-  /** Missing while the interval is still open. */
+  /** The end of the interval. It is missing if the interval has not ended yet. */
   readonly endedAtMs?: number;
 }
 

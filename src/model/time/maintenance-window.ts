@@ -110,7 +110,7 @@ export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: nu
   const wallClock = createWallClock(timeZone);
   if (!isOpen(windows, wallClock(nowMs)))
     return { kind: 'closed', opensInMinutes: minutesUntilOpen(windows, (minutes) => wallClock(nowMs + minutes * 60_000)) };
-  // The remaining time is counted in real minutes, because the wall clock may skip an hour.
+  // The remaining time is counted in elapsed minutes, because a daylight saving change may make the wall clock skip an hour.
   let left = 1;
   while (left < 7 * minutesPerDay && isOpen(windows, wallClock(nowMs + left * 60_000))) left += 1;
   return { kind: 'open', leftMinutes: left };
@@ -123,10 +123,10 @@ export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: nu
 const maxWaitMinutes = 15 * minutesPerDay;
 
 /**
- * Counts the real minutes until a window opens. Converting to a time zone is slow, so it is done once per hour, and per minute only during
- * a daylight saving change.
+ * Counts the minutes until the next maintenance window opens. Time zone conversion is slow, so the search converts only one time per hour,
+ * except during a daylight saving change, when it converts every minute.
  *
- * @param wallClockIn - Returns the minute of the week after the given number of real minutes.
+ * @param wallClockIn - Returns the wall-clock minute of the week after the given number of elapsed minutes.
  */
 function minutesUntilOpen(windows: readonly MaintenanceWindow[], wallClockIn: (minutes: number) => number): number {
   for (let hour = 0, start = wallClockIn(0); hour < maxWaitMinutes; hour += 60) {

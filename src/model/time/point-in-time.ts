@@ -74,7 +74,10 @@ function parseNextOccurrence(text: string, nowMs: number): ParsedTime | undefine
   return { ms: ms > nowMs ? ms : after(first + (weekday === undefined ? 1 : 7)) };
 }
 
-/** Around a daylight saving change, a skipped or repeated time resolves to the later moment, so that nothing expires too early. */
+/**
+ * Converts a local date and time to a timestamp. If a daylight saving change skips or repeats that time, the later timestamp is chosen, so
+ * that nothing expires too early.
+ */
 function toLocalTimeMs(year: number, month: number, day: number, minute: number): number {
   const first = new Date(year, month, day, 0, minute);
   const again = new Date(first.getTime() + 3_600_000);

@@ -14,7 +14,7 @@ import {
   looksLikeHost,
 } from './private-names.ts';
 
-/** These categories appear in the placeholders and in the list of what was removed. */
+/** The categories of private data. They appear in the placeholders and in the summary of what was removed. */
 export type RedactionCategory =
   | 'configured secret'
   | 'password or token'
@@ -90,7 +90,7 @@ class Placeholders {
   }
 }
 
-/** Guests and other machines may have hold files of their own. */
+/** Lists the paths of all hold files, which block patching while they exist. Guests and other machines may configure their own paths. */
 function listHoldPaths({ hold_paths, guests, machines }: Config): readonly string[] {
   const settings = [...Object.values(guests.patch), ...Object.values(machines)];
   const ownPaths = settings.flatMap((entry) => (typeof entry === 'object' && 'hold_paths' in entry ? (entry.hold_paths ?? []) : []));
@@ -98,15 +98,15 @@ function listHoldPaths({ hold_paths, guests, machines }: Config): readonly strin
 }
 
 /**
- * Removes the contents of hold files. The texts to remove are collected from the JSON files, where each one runs from the hold file's path
- * to the end of the JSON string.
+ * Creates a function that removes the quoted contents of hold files, which administrators write to block patching. The contents are found
+ * in the run's JSON files, where they extend from the hold file's path to the end of the JSON string.
  */
 function createHoldTextRemover(
   files: Readonly<Record<string, string>>,
   paths: readonly string[],
   placeholders: Placeholders,
 ): (text: string) => string {
-  // Runs stored by 0.3.0 contain the wording "in it".
+  // The pattern accepts "in it" after the path, because runs stored by proxroll 0.3.0 use that wording.
   const pathPrefix = `(?:${paths.map(escapeRegExp).join('|')})(?:\\s+(?:says|exists|in\\s+it))?:`;
   const values = new RegExp(`${pathPrefix} ((?:[^"\\\\]|\\\\.)+)"`, 'g');
   const quoted = Object.entries(files).flatMap(([name, text]) =>
@@ -128,8 +128,8 @@ function collapseWhitespace(text: string): string {
 }
 
 /**
- * Guest names reveal what a cluster is used for, while VMIDs do not. The names appear in titles and in log file names such as
- * `upgrade-ct-110-dns1.log`.
+ * Removes guest names, which reveal what a cluster is used for. VMIDs are harmless and are kept. Guest names appear in titles and in log
+ * file names such as `upgrade-ct-110-dns1.log`.
  */
 function removeGuestNames(text: string, placeholders: Placeholders): string {
   return text
@@ -188,7 +188,7 @@ const privatePatterns: readonly (readonly [what: RedactionCategory, shape: RegEx
     'password or token',
     /(?<![\w.+~-])(?=[A-Za-z0-9_+/=-]{0,200}[A-Z])(?=[A-Za-z0-9_+/=-]{0,200}[a-z])(?=[A-Za-z0-9_+/=-]{0,200}\d)[A-Za-z0-9_+/=]{20,}(?![\w.])/g,
   ],
-  // Findings quote the text that a user wrote into a hold file.
+  // Check results quote the text that a user wrote into a hold file, so that text has to be removed too.
   ['user-written text', /(?<=\/hold(?: says| exists| in it)?: )(?!\[)[^"\\\n]+/g],
   ['e-mail address', /(?<![\w.+-])[\w.+-]+@[\w-]+(?:\.[\w-]+)+/g],
   ['address', /\b(?:\d{1,3}\.){3}\d{1,3}\b/g],

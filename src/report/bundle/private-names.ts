@@ -23,12 +23,12 @@ const topLevelDomain =
 /** These extensions are also country-code domains, but in a log they nearly always end a file name. */
 const fileExtension = /^[^.]+\.(?:sh|so|py|pl|pm|js|ts|md|ko|db|rs|cf|rb|go|mo|la|in)$|\.(?:gz|xz|ko|so)$/;
 
-/** The name must be in lower case. */
+/** Returns true for hosts such as public package repositories, which need not be anonymised. The name must be in lower case. */
 export function isWellKnownPublicHost(name: string): boolean {
   return publicHost.test(name);
 }
 
-/** The name must be in lower case. */
+/** Returns true if the name ends in a top-level domain and does not look like a file name. The name must be in lower case. */
 export function looksLikeHost(name: string): boolean {
   return topLevelDomain.test(name) && !fileExtension.test(name);
 }

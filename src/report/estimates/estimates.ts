@@ -1,8 +1,8 @@
 /**
  * Estimates end times and guest downtimes by adding up the typical durations of steps.
  *
- * A step that has run far longer than usual has no estimate, and neither has anything after it, because a wrong estimate is worse than
- * none.
+ * If a step has run far longer than usual, no estimate is given for that step or any later one, because a wrong estimate is worse than no
+ * estimate.
  */
 import type { Plan } from '../../model/plan/plan.ts';
 import { findStepTraits } from '../../model/plan/step-traits.ts';
@@ -39,7 +39,8 @@ export function estimateMachineEndTimes(
   earlierRuns: readonly RunState[] = [],
 ): ReadonlyMap<string, EstimatedEndTime> {
   const ends = new Map<string, EstimatedEndTime>();
-  // Until there is a plan, the nodes are fetching from their mirrors, which takes an unpredictable time.
+  // No estimate is possible before the plan exists, because the nodes are still contacting their mirrors, which takes an unpredictable
+  // time.
   if (state.phase !== 'running' || state.plan === undefined) return ends;
   const stats = buildStepDurationStats([...earlierRuns, state]);
   let medianMs = 0;

@@ -24,7 +24,7 @@ export interface StepDurationStats {
    * @param movedBytes - The total memory of the guests that leave the node.
    */
   readonly estimate: (node: string, kind: TimedStepKind, movedBytes?: number) => DurationPercentiles | undefined;
-  /** Whether this kind of step was measured at least once. Otherwise its estimate is only a default value. */
+  /** Returns whether this kind of step has been measured at least once. If not, its estimate is only a default value. */
   readonly isMeasured: (kind: TimedStepKind) => boolean;
 }
 
@@ -36,7 +36,9 @@ interface Sample {
   readonly bytes: number;
 }
 
-/** A node with this many samples is estimated from its own samples only, because some servers always boot slower than others. */
+/**
+ * Once a node has this many measurements, its estimates ignore those of other nodes, because some servers always boot slower than others.
+ */
 const minOwnSamples = 3;
 
 /** Builds the statistics from earlier runs and the current one, which may be given in any order. */
@@ -68,7 +70,10 @@ export function defaultDurationPercentiles(usuallyS: number): DurationPercentile
   return { p50: usuallyS * 1000, p95: 2 * usuallyS * 1000 };
 }
 
-/** Scales the measured migration speed by the amount of memory to move. There is no estimate if that amount is unknown or zero. */
+/**
+ * Estimates how long the migrations take from the measured speed and the amount of memory to move. There is no estimate if that amount is
+ * unknown or zero.
+ */
 function estimateMigrations(samples: readonly Sample[], movedBytes: number | undefined): DurationPercentiles | undefined {
   if (movedBytes === undefined) return undefined;
   const rates = samples.filter(({ bytes }) => bytes > 0).map(({ ms, bytes }) => ms / bytes);
@@ -77,10 +82,12 @@ function estimateMigrations(samples: readonly Sample[], movedBytes: number | und
   return { p50: p50 * movedBytes, p95: p95 * movedBytes };
 }
 
-/** Samples are cached, because the live view asks for those of the same earlier runs every second. */
+/** Caches the step durations of each run, because the live view requests them for the same earlier runs every second. */
 const samplesCache = new WeakMap<RunState, readonly Sample[]>();
 
-/** Uses only steps that ran without interruption, because a pause or a crash distorts the duration. */
+/**
+ * Returns the measured step durations of a run. Steps that were interrupted are left out, because a pause or a crash distorts the duration.
+ */
 function getSamples(state: RunState): readonly Sample[] {
   const cached = samplesCache.get(state);
   if (cached !== undefined) return cached;
@@ -111,7 +118,7 @@ export function getEvacuatedMemoryBytes(state: Pick<RunState, 'plan'>, node: str
   return bytes.includes(undefined) ? undefined : bytes.reduce<number>((sum, item) => sum + (item ?? 0), 0);
 }
 
-/** The list of values must not be empty. */
+/** Returns the median and the 95th percentile of the values. The list must not be empty. */
 export function computePercentiles(values: readonly number[]): DurationPercentiles {
   const sorted = [...values].sort((a, b) => a - b);
   return { p50: percentile(sorted, 0.5), p95: percentile(sorted, 0.95) };

@@ -22,7 +22,7 @@ export interface NodePatchRecord {
   readonly kernelBefore?: string;
   readonly kernelAfter?: string;
   readonly pveVersionBefore?: string;
-  /** How long the run worked on the node. It is missing if that work did not end. */
+  /** How long the run worked on the node. It is missing if the run did not finish with the node. */
   readonly tookMs?: number;
   readonly left: readonly string[];
 }
@@ -58,7 +58,7 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
   };
 }
 
-/** Machines other than Proxmox VE nodes get a record only if all their steps succeeded. */
+/** Builds the patch record of a machine that is not a Proxmox VE node. Returns `undefined` unless all of its steps succeeded. */
 function getMachinePatchRecord({ run, plan }: RunState, { node, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
   if (status !== 'done' || done === undefined) return undefined;
   const set = plan?.machines?.find((nodePlan) => nodePlan.node === node)?.set;

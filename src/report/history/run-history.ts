@@ -62,7 +62,7 @@ interface RunOverview {
 
 interface NodeDiff {
   readonly node: string;
-  /** An element is `undefined` if that run did not change the node. */
+  /** What each of the two runs changed on the node. An element is `undefined` if the corresponding run did not change the node. */
   readonly works: readonly [NodePatchRecord | undefined, NodePatchRecord | undefined];
   /** The packages that both runs upgraded, but to different versions. */
   readonly versions: readonly { readonly name: string; readonly to: readonly [string, string] }[];
@@ -98,7 +98,7 @@ function compareNodeWork(node: string, a: NodePatchRecord | undefined, b: NodePa
   return { node, works: [a, b], versions: both, only: [listMissingFrom(toA, toB), listMissingFrom(toB, toA)] };
 }
 
-/** Smaller differences are treated as noise. */
+/** Step durations that differ by less than this between two runs are treated as equal. */
 const minTimeDifferenceMs = 1000;
 
 function compareStepTimes(a: RunState, b: RunState): RunComparison['times'] {

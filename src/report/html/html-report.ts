@@ -1,6 +1,6 @@
 /**
- * Renders the report of a run as a self-contained HTML file. Its content security policy forbids scripts and external resources, so that
- * a malicious guest name cannot load any.
+ * Renders the report of a run as a self-contained HTML file. The file's content security policy forbids scripts and external resources, so
+ * that a malicious guest name cannot inject them.
  */
 import { capitalizeSentence } from '../terminal/text-layout.ts';
 import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitle, formatChangedSettings } from '../status/results.ts';

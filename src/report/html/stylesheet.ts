@@ -1,4 +1,4 @@
-/** Defines the light and the dark colour scheme. Colour never carries information that the text does not. */
+/** Defines the light and the dark colour scheme. Everything that a colour indicates is also stated in the text. */
 export const cssColourVariables = `
 :root { color-scheme: light dark;
   --paper: #fbfaf7; --card: #ffffff; --ink: #1f2630; --soft: #525c69; --line: #e2dfd8; --accent: #2d5a87;

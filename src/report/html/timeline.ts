@@ -8,7 +8,7 @@ import { listActiveIntervals } from '../../model/time/active-duration.ts';
 import { findStepTraits, type StepCategory } from '../../model/plan/step-traits.ts';
 import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
 
-/** The kinds of steps share a few colours, so that the timeline is easy to read. */
+/** Related kinds of steps share a colour, so that the timeline needs only a few colours and stays easy to read. */
 const colourClasses: readonly [name: string, what: string, work: readonly StepCategory[]][] = [
   ['lists', 'lists and downloads', ['lists and downloads']],
   ['settings', 'cluster settings', []],
@@ -94,7 +94,10 @@ function getWidthPercent(fromMs: number, toMs: number, report: RunReport): strin
 const tickIntervalsMin = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1440, 2880, 10_080] as const;
 const maxTicks = 6;
 
-/** Labels the start, the end, and the round times in between that are far enough from both not to overlap them. */
+/**
+ * Renders the labels of the time axis: the start, the end, and round times in between. A round time is omitted if its label would overlap
+ * the start or end label.
+ */
 function renderTicks(report: RunReport): readonly SafeHtml[] {
   const { beganAtMs, lastAtMs } = report;
   const wholeMs = lastAtMs - beganAtMs;

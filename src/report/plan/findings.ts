@@ -42,8 +42,8 @@ export function formatFindings(findings: readonly Finding[], options: TextOutput
 }
 
 /**
- * Groups findings that differ only in the machine's name, because a cluster of sixty nodes would otherwise print hundreds. Findings
- * whose fix names the machine stay separate, so that each command can be copied.
+ * Groups check results that differ only in the machine's name, because a cluster of sixty nodes would otherwise print hundreds of them.
+ * Results whose suggested fix names the machine stay separate, so that each command can be copied.
  */
 export function groupSimilarFindings(findings: readonly Finding[]): readonly (readonly [first: Finding, ...same: readonly Finding[]])[] {
   const groups = new Map<string, [Finding, ...Finding[]]>();

@@ -27,7 +27,10 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { buildStepDurationStats, type StepDurationStats } from '../estimates/step-durations.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
-/** Prints one line per machine if all lines fit the width, and otherwise one line per fact. The text ends with a newline. */
+/**
+ * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
+ * with a newline.
+ */
 export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, earlierRuns: readonly RunState[] = []): string {
   const colourize = createColourizer(colour);
   const stats = buildStepDurationStats(earlierRuns);
@@ -76,7 +79,7 @@ export interface MachinePlanDescription {
 /**
  * Describes in words what the plan does to one node and its guests.
  *
- * @param stats - Without measured step times, the duration of a normal reboot is not mentioned.
+ * @param stats - The measured step durations. If there are none, the description omits how long a normal reboot takes.
  */
 export function describeNodePlan(
   nodePlan: NodePlan,
@@ -166,7 +169,7 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
   ];
 }
 
-/** Returns an empty list if there are no names. */
+/** Formats a label followed by comma-separated names as a single line. Returns no lines if there are no names. */
 function formatLabelledNames(what: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${what}${names.join(', ')}`];
 }
@@ -220,7 +223,7 @@ export function formatPlanDifferences(differences: readonly PlanDifference[], { 
   return formatGroupedByHeading(differences, ({ about }) => about, formatDifference, colour);
 }
 
-/** Longer lists of nodes or guests end with "and N more". */
+/** A list with more nodes or guests than this is cut off and ends with "and N more". */
 const maxListedNames = 4;
 
 /** Describes how much guest memory the plan migrates and whether the cluster has enough capacity. The list is empty if no guest moves. */

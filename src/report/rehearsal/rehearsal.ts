@@ -1,4 +1,7 @@
-/** Formats the result of a rehearsal: what could not be simulated, the log with its safety margins, a table of turns, and the outcome. */
+/**
+ * Formats the result of a rehearsal (a simulated run): what could not be simulated, the log with the spare votes and memory, a table of the
+ * time spent on each node, and the outcome.
+ */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
@@ -172,7 +175,7 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
   }
 }
 
-/** Formats an elapsed time as `01:02:03`, as the scenario logs do. */
+/** Formats an elapsed time as `01:02:03`, the same format that the simulator's logs use. */
 function formatElapsed(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   return [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60].map((part) => `${part}`.padStart(2, '0')).join(':');

@@ -6,7 +6,10 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 interface GuestDowntime {
   readonly vmid: number;
   readonly title: string;
-  /** This is an upper bound, because a container is down for only part of its migration. Restarts by the HA manager are not measured. */
+  /**
+   * The guest's downtime. It is an upper bound, because a container is down for only part of its migration. Restarts by the HA manager are
+   * not included.
+   */
   readonly ms: number;
 }
 
@@ -30,7 +33,7 @@ export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[]
     .sort((a, b) => b.ms - a.ms || a.vmid - b.vmid);
 }
 
-/** If more guests were down, only the longest downtime is named. */
+/** If more than this many guests were down, only the guest with the longest downtime is named. */
 const maxListedGuests = 3;
 
 /** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s, ct 120 (dns) for 9 s`. The list is empty if no guest was down. */
@@ -58,7 +61,7 @@ function listRequestedOutages(state: RunState): readonly Outage[] {
   });
 }
 
-/** Lists the outages of guests whose policy is to go down with their node, which starts them again when it boots. */
+/** Lists the outages of guests that were left on their node during its reboot, as their policy allows, and were started again at boot. */
 function listNodeRebootOutages(state: RunState): readonly Outage[] {
   const left = [...state.loans, ...state.returned.map(({ loan }) => loan)].filter((change) => change.kind === 'guest-left');
   return left.flatMap(({ vmid, title, home }) => {

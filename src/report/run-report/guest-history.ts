@@ -10,9 +10,9 @@ import { getTimeSpanUnionDurationMs, computeGuestDowntimes } from './guest-downt
 
 export interface GuestHistoryEntry {
   /**
-   * What happened to the guest. Three of the values were not requested by proxroll, so their duration is unknown: `ha-manager` (moved by
-   * the HA manager), `with-its-node` (went down with its node) and `up-again` (started at boot or by the HA manager). `restart` is the
-   * guest's restart after its own upgrade.
+   * What happened to the guest. `restart` is the guest's restart after its own upgrade. The following events were not requested by
+   * proxroll, so their duration is unknown: `ha-manager` (moved by the HA manager), `with-its-node` (stopped when its node went down) and
+   * `up-again` (started at boot or by the HA manager).
    */
   readonly how: GuestOperation | 'ha-manager' | 'with-its-node' | 'up-again' | 'restart';
   readonly from: string;
@@ -24,18 +24,21 @@ export interface GuestHistoryEntry {
   readonly end: 'arrived' | 'stayed' | 'under-way' | 'left-to-ha';
   /** The reason why the operation failed. */
   readonly detail?: string;
-  /** The HA manager moves containers by stopping and starting them. */
+  /** True if the move restarted the guest, because the HA manager moves containers by stopping and starting them. */
   readonly restarted?: true;
 }
 
 export interface GuestHistory {
   readonly vmid: number;
   readonly title: string;
-  /** The node that the guest was on at first. */
+  /** The node that the guest was on before the run moved it. */
   readonly home: string;
   readonly memoryBytes?: number;
   readonly legs: readonly GuestHistoryEntry[];
-  /** The node where the guest was last seen. It is missing if the guest was deleted, or if an older release left it to the HA manager. */
+  /**
+   * The node where the guest was last seen. It is missing if the guest was deleted, or if the HA manager moved it and the journal comes
+   * from an older release that did not record the destination.
+   */
   readonly on?: string;
   /** An upper bound for the downtime that the run caused. */
   readonly interruptedMs: number;
@@ -69,7 +72,10 @@ interface GuestEvent {
   readonly on?: string;
 }
 
-/** Combines the events of one guest, given in chronological order. The list is empty if nothing really happened to the guest. */
+/**
+ * Combines one guest's events, given in chronological order, into its history. Returns an empty list if none of the events affected the
+ * guest.
+ */
 function buildGuestHistory(events: readonly GuestEvent[], state: RunState, interruptedMs: number): readonly GuestHistory[] {
   const historyEntries: GuestHistoryEntry[] = [];
   let isDown = false;
@@ -129,7 +135,7 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
   const addEvent = (guest: Pick<GuestEvent, 'vmid' | 'title'>, historyEntry: Omit<GuestHistoryEntry, 'end'> & { readonly to: string }) =>
     events.push({ vmid: guest.vmid, title: guest.title, leg: { ...historyEntry, end: 'arrived' }, on: historyEntry.to });
   for (const { at, event } of entries) {
-    // A step starts again after a pause. Its first start time is kept, because guests may have left before the pause.
+    // A step is started a second time after a pause. The first start time is kept, because guests may have left the node before the pause.
     if (event.type === 'step.started' && !began.has(event.step)) began.set(event.step, at);
     if (event.type === 'guest.arrived') locations.set(event.vmid, event.on);
     if (event.type === 'loan.taken' && event.loan.kind === 'guest-left') left.set(event.loan.vmid, event.loan);
@@ -183,7 +189,10 @@ function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefin
   return undefined;
 }
 
-/** Older journals do not record where the HA manager moved a guest. A finished drain shows only that the guest left its node. */
+/**
+ * Reconstructs HA migrations for journals from older releases, which did not record the destination. A finished drain step shows only that
+ * the guest left its node.
+ */
 function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
   return (state.plan?.tracks ?? []).flatMap(({ node, guests }) => {
     const drain = state.steps.get(buildNodeStepId(node, 'drain'));
@@ -207,7 +216,7 @@ export interface MigrationTotals {
   readonly guests: number;
   /** The memory that our own live migrations transferred in both directions. Guests whose memory size is unknown count as zero. */
   readonly bytes: number;
-  /** The average speed while at least one live migration was running. It is missing until the first one has finished. */
+  /** The average speed over the time during which a live migration was running. It is missing until the first migration has finished. */
   readonly bytesPerS?: number;
 }
 

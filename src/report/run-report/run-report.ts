@@ -51,7 +51,7 @@ export interface RunReport {
   /** The time from `beganAtMs` to `lastAtMs`, excluding pauses. */
   readonly workedMs: number;
   readonly paused?: RecordedPause;
-  /** The guests that were down because of the run at the time of its last entry. */
+  /** The guests that were down because of the run when its last journal entry was written. */
   readonly down: readonly string[];
   readonly totals: RunTotals;
   readonly nodes: readonly NodeReport[];
@@ -79,9 +79,9 @@ export interface RunTotals {
   readonly nodesDone: number;
   readonly packages: number;
   readonly security: number;
-  /** This counts the reboots of nodes and of all other machines. */
+  /** The number of reboots, counting both nodes and other machines. */
   readonly reboots: number;
-  /** This counts the guests that were migrated at least once, including those moved by the HA manager. */
+  /** The number of guests that were migrated at least once, including those moved by the HA manager. */
   readonly guestsMoved: number;
   readonly guestsInterrupted: number;
   /** A lower bound for the memory that live migrations transferred in both directions. */
@@ -99,14 +99,14 @@ export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'g
   readonly result: MachineResult;
   readonly endedAtMs?: number;
   readonly spans: readonly StepTimeSpan[];
-  /** This is `installed` once the upgrade has finished, and `planned` until then. */
+  /** Says whether `packages` lists what was `installed` (once the upgrade has finished) or what is only `planned`. */
   readonly packagesAre: 'installed' | 'planned';
   readonly packages: readonly PackageReport[];
   readonly removed: readonly string[];
   readonly keptBack: readonly string[];
   readonly kernelBefore?: string;
   readonly kernelAfter?: string;
-  /** This is missing if no reboot was requested. */
+  /** The reason for the reboot and its timing. This field is missing if no reboot was requested. */
   readonly reboot?: { readonly why: string; readonly atMs: number; readonly awayMs?: number };
   /** The work that remains on this machine, with the reasons. */
   readonly left: readonly string[];

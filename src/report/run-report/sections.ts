@@ -25,10 +25,10 @@ export type ReportCell = string | readonly (string | StyledText)[];
 
 export interface ReportTable {
   readonly caption: string;
-  /** `figures` columns are right-aligned, and `long` columns get a minimum width. */
+  /** The table's columns. Columns of the kind `figures` are right-aligned, and columns of the kind `long` get a minimum width. */
   readonly columns: readonly { readonly title: string; readonly kind?: 'figures' | 'long' }[];
   readonly rows: readonly (readonly ReportCell[])[];
-  /** The cells contain sentences, so the text report prints each row as a paragraph. */
+  /** True if the cells contain sentences. The text report then prints each row as a paragraph. */
   readonly isProse?: true;
   /** This line is shown above the table. In the HTML report, clicking it collapses the table. */
   readonly summary?: string;
@@ -151,7 +151,7 @@ export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'pla
   ].join(', ');
 }
 
-/** Tables with more rows are collapsed in the HTML report. */
+/** Tables with more rows than this are collapsed in the HTML report. */
 const maxUnfoldedRows = 40;
 
 type Group = readonly [NodeReport, ...NodeReport[]];

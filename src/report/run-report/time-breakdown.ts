@@ -126,8 +126,8 @@ function findSlowStepDelay(
 }
 
 /**
- * Returns the median duration from earlier runs, or else from the other nodes of this run. Default estimates are never used to call a
- * step slow.
+ * Returns a step's median duration in earlier runs or, failing that, on the other nodes of this run. The built-in default estimates are not
+ * used, so that a step is reported as slow only on the basis of measurements.
  */
 function findTypicalDurationMs(
   state: RunState,
@@ -136,7 +136,7 @@ function findTypicalDurationMs(
   earlierRuns: readonly RunState[],
 ): number | undefined {
   const step = state.steps.get(span.id)?.step;
-  // Machines other than nodes vary too much (a container, a NAS), so each is compared only with its own earlier runs.
+  // Machines that are not nodes range from small containers to a NAS, so each machine is compared only with its own earlier runs.
   if (step !== undefined && isMachineStep(step)) {
     const own = earlierRuns.flatMap(({ steps: known }) => {
       const same = known.get(span.id);

@@ -13,13 +13,13 @@ export interface StepTimeSpan {
   readonly kind: string;
   readonly why: string;
   readonly startedAtMs: number;
-  /** This is missing if the step is still running or never finished. */
+  /** The time when the step finished. It is missing if the step is still running or never finished. */
   readonly endedAtMs?: number;
   /** The time when the step was abandoned, because it was restarted, its node was skipped or the run was cancelled. */
   readonly leftAtMs?: number;
   /**
-   * The time until the step ended or was abandoned, or until the last journal entry. Pauses that began during the step are excluded. A step
-   * that undid a temporary change while the run was already paused counts in full.
+   * How long the step ran until it ended or was abandoned, or until the last journal entry if it is still running. Pauses that began during
+   * the step are subtracted. Nothing is subtracted for a step that reverted a temporary change while the run was already paused.
    */
   readonly tookMs: number;
   /** This is set if the run paused before the step had changed anything. */
@@ -34,7 +34,7 @@ export interface StepTimeSpan {
 
 export interface PauseTimeSpan {
   readonly startedAtMs: number;
-  /** This is missing while the run is still paused. */
+  /** The time when the pause ended. It is missing while the run is still paused. */
   readonly endedAtMs?: number;
   readonly code: PauseCode;
   readonly what: string;
@@ -105,7 +105,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         abandonSpans(at, ({ node, id }) => node === event.node && !id.startsWith('put-back/'));
         break;
       case 'run.paused': {
-        // A resume can fail before it is journaled, in which case the previous pause is still open.
+        // An attempt to resume can fail before it is written to the journal. The previous pause then has no end yet, so it is ended here.
         endPause(at);
         pauses.push({ startedAtMs: at, code: event.code, what: event.what, ...omitUndefined({ step: event.step }) });
         if (event.step !== undefined && getPauseTraits(event.code).gate === true)
@@ -122,7 +122,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         )
           orphaned.push({ startedAtMs: before.at, endedAtMs: at });
         executingNode = event.node;
-        // Open steps are retried after a resume, so they may change something from now on.
+        // Unfinished steps are retried when the run resumes and may then change something, so they lose their `untouched` flag.
         for (const [index, { untouched: _, ...span }] of steps.entries()) if (isOpen(span)) steps[index] = span;
         break;
       }

@@ -28,7 +28,7 @@ interface Cells {
   readonly end: string;
 }
 
-/** Narrower terminals get tighter columns and shorter labels. */
+/** Terminals with fewer columns than this get a more compact layout with shorter labels. */
 const minWideColumns = 60;
 /** Up to this many events are shown below the table, if the screen is tall enough. */
 const maxEventLines = 5;
@@ -75,7 +75,7 @@ export function renderLiveViewFrame(
   return [...above, ...below].slice(0, height);
 }
 
-/** The current activity comes first, because the other lines are dropped on a short screen. */
+/** Formats the overview lines of the live view. The current activity comes first, because later lines are dropped on a short screen. */
 function formatOverview(
   state: RunState,
   rows: readonly MachineStatusRow[],
@@ -181,7 +181,7 @@ function createRowFormatter(rows: readonly Cells[], width: number, gap: number):
     );
 }
 
-/** Selects the rows around the active machine if the list is too long, starting with the machine before it. */
+/** Selects the rows to show if not all of them fit. The visible range starts with the machine before the one that is being patched. */
 function selectVisibleRows(
   rows: readonly MachineStatusRow[],
   maxRows: number,

@@ -20,11 +20,11 @@ export interface MachineStatusRow {
   readonly node: string;
   /** The stage that handles this machine. It is missing for Proxmox VE nodes. */
   readonly stage?: string;
-  /** The planned changes in words. They are missing for Proxmox VE nodes. */
+  /** A description of the planned changes. It is missing for Proxmox VE nodes. */
   readonly gets?: readonly string[];
   /** `left` means that the machine is unfinished: it was skipped, it failed, or the run ended first. */
   readonly status: 'waiting' | 'working' | 'paused' | 'left' | 'done';
-  /** The running step or, between two steps of this machine, the next one. */
+  /** The step that is running on this machine. If the machine is between two steps, this is the next step. */
   readonly step?: Step;
   readonly stepStartedAtMs?: number;
   /** The number of finished steps in `steps`. The list of steps can still change, because the reboot is decided after the upgrade. */
@@ -106,7 +106,8 @@ function getRowStatus(
 }
 
 /**
- * Checks whether a machine's update failed, or ended without changes because it was on hold, could not be drained or was otherwise blocked.
+ * Returns true if a machine's update failed, or if the machine was skipped without changes, for example because it was on hold or could not
+ * be drained.
  */
 export function wasSkippedOrFailed(turn: Omit<FinishedMachineTurn, 'atMs'>): boolean {
   const { packages, rebooted, failed } = turn;
@@ -124,8 +125,8 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
   if (rollback !== undefined) return [...listStepsBeforeRollback(rollback, state), ...rollback.steps];
   const waves = state.waves.filter(({ wave }) => wave === `before:${node}` || wave === `after:${node}` || wave === `turn:${node}`);
   const scheduled = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
-  // Once the steps that follow the upgrade are scheduled (the `after:` wave), the list is complete and the plan adds nothing. A step that
-  // was scheduled twice is listed at its later position.
+  // Once the steps that follow the upgrade have been scheduled (the `after:` group), the scheduled steps are complete and the plan is not
+  // needed. A step that was scheduled twice is listed only at its later position.
   if (waves.some(({ wave }) => wave === `after:${node}`))
     return scheduled.filter((step, index) => !scheduled.slice(index + 1).some(({ id }) => id === step.id));
   const ids = new Set(scheduled.map((step) => step.id));
@@ -145,14 +146,14 @@ function isTurnStep(state: RunState, step: Step): boolean {
   return state.waves.some(({ wave, steps }) => /^(before|after|turn|undo):/.test(wave) && steps.some((other) => other.id === step.id));
 }
 
-/** Counts only the guests that left during this node's drain, and not those that return later. */
+/** Counts the guests that have to leave the node and those that have left during its drain. Migrations back to the node are not counted. */
 function countEvacuatedGuests(state: RunState, node: string): { readonly guests: number; readonly guestsMoved: number } {
   const nodePlan = state.plan?.tracks.find((other) => other.node === node);
   const planned = nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).length;
   const moves = listEvacuationMoves(state, node);
   const away = new Set(moves.filter((move) => move.end === 'arrived').map((move) => move.vmid));
   const all = Math.max(planned, new Set(moves.map((move) => move.vmid)).size);
-  // The HA manager moves its guests without a recorded move, so they are counted when the drain is done.
+  // The journal records no individual moves for guests that the HA manager migrates, so those guests count as moved once the drain is done.
   return { guests: all, guestsMoved: state.steps.get(buildNodeStepId(node, 'drain'))?.status === 'done' ? all : away.size };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Explains for each pause code what happened, what state the cluster is in and how to fix it. Every fix is followed by `proxroll
- * resume`.
+ * Explains for each pause code what happened, what state the cluster is in and how to fix the problem. After any of these fixes, the user
+ * continues with `proxroll resume`.
  */
 import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import type { PauseCode } from '../../model/run/pause.ts';

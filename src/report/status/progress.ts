@@ -69,7 +69,9 @@ export function computeRunProgress(
   };
 }
 
-/** Returns how much guest memory has left a node and how much has to in total, or `undefined` if any guest's memory is unknown. */
+/**
+ * Returns how much guest memory has been moved off a node so far and the total to move, or `undefined` if any guest's memory is unknown.
+ */
 function getEvacuationBytes(state: RunState, row: MachineStatusRow): { readonly gone: number; readonly all: number } | undefined {
   const nodePlan = state.plan?.tracks.find((other) => other.node === row.node);
   if (nodePlan === undefined || !nodePlan.drained) return { gone: 0, all: 0 };
@@ -97,7 +99,7 @@ export function formatMigrationProgress({ guestsMoved, guests, movedBytes, bytes
   return guests === 0 ? [] : [[`${guestsMoved} of ${pluralize(guests, 'guest')} moved`, ...memory, ...speed].join(', ')];
 }
 
-/** Prints the unit only once if both amounts have the same one. */
+/** Formats two sizes as in `24 of 80 GiB`. If both sizes have the same unit, the unit is printed only once. */
 function formatByteFraction(part: number, whole: number): string {
   const [figure = '', unit] = formatBytes(part).split(' ');
   const all = formatBytes(whole);
@@ -129,7 +131,7 @@ export function formatCurrentActivity(state: RunState, nowMs: number): string {
   );
 }
 
-/** apt is reported as stalled only after this long, because some packages, such as a kernel with its modules, take minutes. */
+/** apt is reported as stalled after this long without progress. Some packages, such as a kernel with its modules, normally take minutes. */
 const stalledAfterMs = 10 * 60_000;
 
 /** Formats a phrase such as `pve2: upgrading, 34 of 112, unpacking libc6 (4:10)`. */

@@ -68,7 +68,7 @@ function listPartialChanges(
   const getStatus = (kind: string) => {
     const id = `${stage}/${node}/${kind}`;
     const status = stepStates.get(id)?.status;
-    // A safety gate pauses the run before the upgrade or reboot command is issued, so the step has changed nothing yet.
+    // If a safety check paused the run, the upgrade or reboot command has not been issued, so the step has changed nothing yet.
     const isHeld = phase !== 'running' && paused?.step === id && getPauseTraits(paused.code).gate === true;
     return isHeld ? 'waiting' : status;
   };
@@ -82,7 +82,7 @@ function listPartialChanges(
   ];
 }
 
-/** Each stage has its own noun for its machines and its own verb for finished work. */
+/** Maps each stage to the noun for its machines and the verb for finished work, as in "2 guests patched". */
 const stageWording: Readonly<Record<string, readonly [noun: string, done: string]>> = {
   guests: ['guest', 'patched'],
   unifi: ['network device', 'updated'],
@@ -197,7 +197,7 @@ export function formatRunMetadata({
   return `began ${formatDateTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}, ${end} ${formatDateTime(lastAtMs)}, on ${node}, proxroll ${version}${part}`;
 }
 
-/** These labels are shown instead of the step kinds that do not explain themselves. Step ids still contain the original kinds. */
+/** Readable labels for the step kinds whose internal names would be unclear to users. Step ids still contain the internal names. */
 const stepLabels: Readonly<Record<string, string>> = {
   'maintenance-on': 'HA maintenance on',
   'maintenance-off': 'HA maintenance off',
@@ -264,7 +264,7 @@ export function listGuestsDown(state: GuestChangeState): readonly string[] {
 }
 
 function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps }: GuestChangeState): boolean {
-  // A `guest-left` guest was neither moved nor shut down, so it is down only while its node reboots.
+  // A `guest-left` change means that the guest was neither moved nor shut down, so the guest is down only while its node reboots.
   if (kind === 'guest-left') return steps.get(buildNodeStepId(home, 'reboot'))?.status === 'in-flight';
   const last = guests.filter((move) => move.vmid === vmid).at(-1);
   if (last?.end === 'stayed') return last.down === true;

@@ -44,7 +44,10 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
   return observed === undefined ? defaults : { ...defaults, what: `${title} was moved from ${home} to ${observed} by the HA manager` };
 }
 
-/** A guest that ignored a shutdown request may still shut down later, so the temporary change stays in place. */
+/**
+ * Returns true if the guest ignored a shutdown request. Such a guest may still shut down later, so it is still tracked as a temporary
+ * change.
+ */
 function hasIgnoredShutdown({ how, end, begun }: GuestMove): boolean {
   return (how === 'shutdown' || how === 'halt') && end === 'stayed' && begun !== false;
 }
@@ -55,7 +58,7 @@ function isStoppedAfterMove({ how, end, down }: GuestMove): boolean {
   return how === 'start' ? end === 'stayed' : how === 'halt' || how === 'offline-migration';
 }
 
-/** A guest that was migrated but failed to start is on the target node. */
+/** Returns the node that a guest is on after a move. A guest that was migrated but failed to start is on the target node. */
 function getNodeAfterMove({ from, to, end, down }: GuestMove): string {
   return end === 'arrived' || down === true ? to : from;
 }
@@ -111,7 +114,7 @@ export interface TemporaryChangeRecord {
   readonly id: string;
   readonly what: string;
   readonly takenAtMs: number;
-  /** This is missing while the change is still in place. */
+  /** The time when the change was reverted. It is missing while the change is still in place. */
   readonly returnedAtMs?: number;
   /** An optional note on how the change was reverted, such as `the guest is gone`. */
   readonly detail?: string;

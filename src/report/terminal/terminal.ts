@@ -16,7 +16,7 @@ export interface Terminal {
   columns(): number;
   /** Returns the current height, or 24 if it is unknown. */
   rows(): number;
-  /** Returns a function that removes the listener. */
+  /** Calls the listener whenever the terminal is resized. Returns a function that removes the listener. */
   onResize(listener: () => void): () => void;
 }
 

@@ -7,7 +7,10 @@ import stringWidth from 'string-width';
  */
 const oneColumnEach = /^[\x20-\x7e\u2026\u2192\u2013\u00b7]*$/;
 
-/** Segmenting takes quadratic time, so longer text is measured in pieces. It is far wider than any terminal anyway. */
+/**
+ * Text above this length is measured in pieces, because splitting text into graphemes takes quadratic time. Such text is far wider than any
+ * terminal anyway.
+ */
 const maxSegmentedLength = 1000;
 
 let segmenter: Intl.Segmenter | undefined;
@@ -19,12 +22,12 @@ export function getDisplayWidth(text: string): number {
   return width;
 }
 
-/** Like `padEnd`, but counts columns. */
+/** Pads text like `padEnd`, but measures it in terminal columns instead of characters. */
 export function padToWidth(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - getDisplayWidth(text)));
 }
 
-/** @returns the longest start of `text` that fits into `width` columns without splitting a grapheme. */
+/** Returns the longest prefix of `text` that fits into `width` columns without splitting a grapheme. */
 export function sliceToWidth(text: string, width: number): string {
   if (oneColumnEach.test(text)) return text.slice(0, Math.max(0, width));
   segmenter ??= new Intl.Segmenter();

@@ -18,7 +18,7 @@ export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<CertificateH
 }
 
 /**
- * Looks a guest up again on every call, because it may have migrated.
+ * Resolves a machine reference to a host. A guest's node is looked up on every call, because the guest may have migrated.
  *
  * @throws CertificateTargetError if there is no such host.
  * @throws CommandFailedError, UnparsableOutputError, ShellError

@@ -63,8 +63,8 @@ export function getInstalledCertificate({ certificate }: Pick<CertificateTarget,
 }
 
 /**
- * Returns whether the server serves a newer certificate than the given one. Somebody has then replaced it on the server, so a reload would
- * not help.
+ * Returns true if the server presents a certificate that is newer than the given one. In that case someone has replaced the certificate
+ * directly on the server, so reloading the server would not help.
  */
 export function servesNewerCertificate(served: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
   return served.some(

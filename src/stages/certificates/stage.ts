@@ -134,7 +134,8 @@ function planCertificate(
       gets: [`a new certificate (${renewalReason})`],
     };
   const mismatches = installed === undefined ? [] : listServedCertificateMismatches(served, installed.fingerprint);
-  // Clients may rely on the extra names, so only the administrator may drop them.
+  // Clients may rely on names that the installed certificate covers but the configuration omits, so a renewal must not drop them
+  // automatically.
   const unwanted = findUnconfiguredCertificateNames(installed?.names ?? [], settings.names);
   if (unwanted.length > 0)
     return {

@@ -8,14 +8,17 @@ export interface Certificate {
   /** The SHA-256 fingerprint identifies the certificate. */
   readonly fingerprint: string;
   readonly subject: string;
-  /** The issuer's name is joined into one line. */
+  /** The issuer's distinguished name, as a single line. */
   readonly issuer: string;
   readonly names: readonly string[];
   readonly validFromMs: number;
   readonly validUntilMs: number;
 }
 
-/** Returns all certificates in a PEM text, the server's first, or `undefined` if there is none or one is damaged. */
+/**
+ * Parses all certificates in a PEM text, with the server's certificate first. Returns `undefined` if the text has no certificate or a
+ * damaged one.
+ */
 export function parseCertificateChain(text: string): readonly Certificate[] | undefined {
   const parsed = (text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []).map((pem) => parseCertificate(pem));
   const valid = parsed.flatMap((certificate) => certificate ?? []);
@@ -77,7 +80,9 @@ export interface SigningRequest {
 /** The maximum length of a common name (`ub-common-name` in RFC 5280). */
 const maxCommonNameLength = 64;
 
-/** Clients ignore the subject, but Smallstep's `step` prompts for one if the request has none. */
+/**
+ * Builds the subject of a signing request. TLS clients ignore the subject, but Smallstep's `step` tool prompts for one if it is missing.
+ */
 export function buildCertificateSubject(names: readonly string[]): string {
   return `CN=${names.find((name) => name.length <= maxCommonNameLength) ?? 'proxroll'}`;
 }
@@ -185,7 +190,7 @@ function isSignedBy(certificate: X509Certificate, authority: X509Certificate): b
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
-/** Servers do not send a self-signed root certificate, because clients already have it. */
+/** Returns true for a self-signed root certificate. Servers need not send such a certificate, because clients already have it. */
 export function isSelfSignedCertificate({ pem }: Certificate): boolean {
   const x509 = new X509Certificate(pem);
   return isSignedBy(x509, x509);

@@ -1,5 +1,6 @@
 /**
- * Reports the warnings of a finished apt job, and uses the state of the packages instead of the exit code to decide whether it succeeded.
+ * Reports the warnings of a finished apt job, and decides whether the job succeeded from the state of the packages instead of its exit
+ * code.
  */
 import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '../../clients/apt/dpkg.ts';
 import { runQueries } from '../../clients/core/query.ts';
@@ -40,7 +41,7 @@ export async function tolerateAptHookFailure(
 
 export const aptHookFailureAdvice = 'correct or remove that hook in /etc/apt/apt.conf.d';
 
-/** Duplicates are skipped, because a resumed step reads the same log again. */
+/** Records a warning unless the run already has the same warning. Duplicates can occur because a resumed step reads the same log again. */
 async function warnOnce(machine: string, { what, fix }: AptWarning, context: RunContext): Promise<void> {
   if (context.state().warnings.some((warning) => warning.subject === machine && warning.what === what)) return;
   await context.record({ type: 'warned', subject: machine, what, next: `on ${machine}: ${fix}` });

@@ -121,7 +121,10 @@ async function selectUnneededPackages(
   return { removes, keeps };
 }
 
-/** Returns `undefined` if a kernel fact is unknown, as in a container, which has no kernel of its own. */
+/**
+ * Reads which kernels are running, installed and selected. Returns `undefined` if any of this is unknown, as in a container, which has no
+ * kernel of its own.
+ */
 async function readInventory(shell: HostShell, hostKind: CleanUpHostKind): Promise<KernelInventory | undefined> {
   const readings = await runKernelQueries(shell, hostKind);
   const [facts, selected] = [buildKernelFacts(readings), listAdminSelectedKernels(readings)];
@@ -176,7 +179,10 @@ function buildCleanUpPause(node: string, seen: string, hostKind: CleanUpHostKind
   });
 }
 
-/** Lists the packages that own a running program or service. apt cannot know what a hand-written systemd unit depends on. */
+/**
+ * Lists the packages that own a running program or service. apt may consider them unused, because it does not know what a hand-written
+ * systemd unit depends on.
+ */
 async function listPackagesInUse(shell: HostShell): Promise<readonly string[]> {
   const { programs, services } = await runQueries(shell, { programs: runningExecutablesQuery, services: runningServicesQuery });
   const files = unwrapOrThrow(programs).flatMap((path) => (path.startsWith('/usr/') ? [path, path.slice('/usr'.length)] : [path]));

@@ -1,6 +1,6 @@
 /**
- * Finishes an interrupted dpkg run. `dpkg --configure -a` runs once to configure the unpacked packages, because apt refuses to work until
- * then. apt reinstalls the half-unpacked packages along with the rest of the upgrade.
+ * Recovers from an interrupted dpkg run. First, `dpkg --configure -a` configures the unpacked packages, because apt refuses to work until
+ * that is done. apt then reinstalls the half-unpacked packages along with the rest of the upgrade.
  */
 import { dpkgConfigureArgv } from '../../clients/apt/apt-get.ts';
 import { listPackagesNeedingReinstall, listHalfInstalledPackages } from '../../clients/apt/dpkg.ts';
@@ -20,8 +20,8 @@ import {
 } from './systemd-job.ts';
 
 /**
- * Returns whether the `repair_dpkg` setting allows a repair. With `own`, dpkg must have been healthy when the upgrade began (`whole`), and
- * all unfinished packages must belong to this upgrade.
+ * Returns whether the `repair_dpkg` setting allows an automatic repair. The value `own` allows it only if dpkg was healthy when the upgrade
+ * began (`whole` is true) and all unfinished packages belong to this upgrade.
  */
 export function mayRepairDpkg(
   { set }: Pick<UpgradeStep, 'set'>,
@@ -60,7 +60,10 @@ export async function checkDpkgRepair(node: string, context: RunContext): Promis
   return buildPackageLockRetryResult('dpkg', node, state.failure.by);
 }
 
-/** Removes the finished unit once the upgrade continues or ends, so that the next interruption gets its own repair. */
+/**
+ * Removes the finished systemd unit of a dpkg repair once the upgrade continues or ends, so that a later interruption triggers a new
+ * repair.
+ */
 export async function removeDpkgRepairUnit(node: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
   const unit = upgradeRepairUnitName(context.state().run);

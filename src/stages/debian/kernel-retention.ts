@@ -6,13 +6,13 @@ import { stripArchitecture, findForbiddenRemovals, type PackageSet } from '../..
 import { compareVersions } from '../../model/packages/version.ts';
 
 export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {
-  /** Someone has pinned these kernels, added them to proxmox-boot-tool, or chosen them in GRUB. */
+  /** The kernels that an administrator has pinned, added to proxmox-boot-tool, or chosen in GRUB. */
   readonly selected: readonly string[];
 }
 
 export interface KernelRetentionInput {
   readonly scope: 'kernels' | 'autoremove';
-  /** If this is `undefined`, the kernels are unknown and all kernel packages are kept. */
+  /** The machine's kernels. If they are unknown, this is `undefined` and all kernel packages are kept. */
   readonly kernels: KernelInventory | undefined;
   /** This kernel was running before the run rebooted the machine. */
   readonly kernelBefore: string | undefined;
@@ -29,11 +29,15 @@ export interface AptRemovalSimulator {
 
 export interface PackageCleanUpPlan {
   readonly removes: readonly string[];
-  /** apt would have removed these packages too, but they are protected. */
+  /** The packages that apt considers unused but that are protected from removal. */
   readonly keeps: readonly string[];
 }
 
-/** @param unused The packages that `apt-get autoremove` would remove. */
+/**
+ * Decides which unused packages to remove and which to keep.
+ *
+ * @param unused - The packages that `apt-get autoremove` would remove.
+ */
 export async function planPackageCleanUp(
   unused: readonly string[],
   input: KernelRetentionInput,

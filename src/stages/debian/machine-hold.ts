@@ -7,7 +7,9 @@ import type { RunContext } from '../../engine/run-context.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 
 /**
- * @param files The hold files, freshly read from the machine.
+ * Pauses the run if an administrator has put the machine on hold with a hold file.
+ *
+ * @param files - The hold files, freshly read from the machine.
  * @throws PauseError if a hold file exists.
  * @throws UnreadableStateError if the files could not be read.
  */

@@ -50,7 +50,10 @@ export async function startSystemdJob(shell: HostShell, unit: string, argv: Argv
   if (state.kind !== 'working') await startTransientUnit(shell, job);
 }
 
-/** The limit is high because dpkg continues with other packages after a failure, so the cause may be far from the end of the log. */
+/**
+ * The maximum number of log lines to read from an apt job. The limit is high because dpkg continues with other packages after a failure, so
+ * the cause may be far from the end of the log.
+ */
 export const maxJobLogLines = 100_000;
 
 type AptProgressListener = (progress: AptProgress) => Promise<void>;
@@ -87,10 +90,10 @@ async function readStateAndReportProgress(
 }
 
 /**
- * Reads the job's state. On a node, this also starts a query that blocks until the job ends and then wakes the run. In a guest, such a
- * query would hold up all other queries.
+ * Reads the state of a systemd job. On a node, this function also starts a background command that waits for the job to end and then wakes
+ * up the run. It does not do so in a guest, where the waiting command would block all other queries.
  *
- * @param onProgress Receives apt's progress. If it is given, the growing log is also copied to the run directory.
+ * @param onProgress - Receives apt's progress. If it is given, the growing log is also copied to the run directory.
  */
 export async function pollSystemdJob(
   shell: HostShell,
@@ -126,8 +129,8 @@ async function waitForUnitEnd(shell: HostShell, unit: string): Promise<RemoteWor
 }
 
 /**
- * Asks for the job to be started again in a minute. apt waits for dpkg's lock but fails at once on any other lock, so an immediate retry
- * would fail too.
+ * Builds a result that makes the engine start the job again in one minute. apt waits for dpkg's lock but fails immediately on any other
+ * lock, so an immediate retry would fail too.
  */
 export function buildPackageLockRetryResult(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
   return { ...buildPackageLockWaitResult(tool, node, by), again: true, afterMs: 60_000 };
@@ -141,7 +144,11 @@ export function buildPackageLockWaitResult(tool: 'apt' | 'dpkg', node: string, b
   };
 }
 
-/** @param detail What the job seems to be waiting for, if that is known. */
+/**
+ * Builds the result that reports a job as still running.
+ *
+ * @param detail - What the job seems to be waiting for, if that is known.
+ */
 export function buildJobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
   return {
     yes: false,
@@ -155,14 +162,17 @@ export async function removeSystemdJob(shell: HostShell, unit: string, state: 's
   await (state === 'succeeded' ? removeSucceededUnit(shell, unit) : resetFailedUnit(shell, unit));
 }
 
-/** Saves the full log in the run directory, because the systemd journal may be rotated, and reports its warnings about the next boot. */
+/**
+ * Saves the job's full log in the run directory, because the systemd journal may be rotated. It also reports any warnings in the log that
+ * affect the next boot.
+ */
 export async function saveAptJobLog(node: string, unit: string, context: RunContext, name: 'upgrade' | 'repair'): Promise<void> {
   const log = await runQuery(getHostShell(context, node), unitLogQuery(unit, maxJobLogLines));
   await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName(name, node), log);
   await reportBootWarnings(node, log, context);
 }
 
-/** The log is only fetched this often, because reading the systemd journal costs CPU time on the node. */
+/** The minimum time between two reads of a job's log. Reading the systemd journal costs CPU time on the node. */
 const logPollIntervalMs = 5000;
 /** Older text is dropped once the live log has this many characters. */
 const maxLiveLogLength = 200_000;
@@ -196,7 +206,7 @@ async function appendLiveLog({ host }: HostShell, unit: string, context: RunCont
     await ignoreDiskFull(store.write(`runs/${context.state().run}/${buildMachineLogFileName('upgrade', host.name)}`, now.text, 'passing'));
 }
 
-/** A guest's name can be too long for a file name. The truncated name stays unique, because the VMID comes first. */
+/** Machine names are truncated to this length in file names. A truncated guest name stays unique, because it starts with the VMID. */
 const maxMachineNameLength = 100;
 
 /** Returns a file name that is easy to type, such as `upgrade-pve2.log` or `upgrade-ct-110-dns1.log`. */

@@ -53,8 +53,11 @@ import {
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
 /**
- * @param getObservedBootId Returns the boot ID at the machine's last observation. Omit it if a reboot since then does not matter.
- * @param onAptEnd Called when apt has ended, before its result is verified.
+ * Creates the step handler that upgrades a machine with apt.
+ *
+ * @param getObservedBootId - Returns the boot ID that the machine had when its state was last read. Omit it if a reboot since then does not
+ * matter.
+ * @param onAptEnd - Called when apt has ended, before its result is verified.
  */
 export const createAptUpgradeHandler = (
   getObservedBootId?: (machine: string, context: RunContext) => Promise<string>,
@@ -82,7 +85,7 @@ export const createAptUpgradeHandler = (
     if (job.kind === 'working' || typeof repair === 'object') return;
     const boot = unwrapOrThrow(bootId);
     const unfinished = unwrapOrThrow(audit);
-    // Someone else is running dpkg. We start nothing and let the step wait, which does not count as a failed attempt.
+    // Another process is running dpkg. The step starts nothing and waits, which does not count as a failed attempt.
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
@@ -134,7 +137,8 @@ export const createAptUpgradeHandler = (
       case 'working':
         return buildJobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
       case 'absent': {
-        // The job never started or the node has rebooted since, so the installed versions decide.
+        // The job's unit does not exist, because it never started or the node has rebooted. The installed versions show whether the upgrade
+        // happened.
         const repair = await checkDpkgRepair(step.node, context);
         if (typeof repair === 'object') return repair;
         const found = await verifyUpgrade(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
@@ -212,7 +216,9 @@ async function readPendingPackages({ chosen }: PackageSet, shell: HostShell): Pr
   return (await runQueries(shell, { pending: partialUpgradeSimulationQuery(chosen) })).pending;
 }
 
-/** Some packages legitimately take minutes, such as a kernel that builds modules. */
+/**
+ * A package script is reported as slow only after this long, because some scripts, such as those that build kernel modules, take minutes.
+ */
 const slowScriptThresholdMs = 10 * 60_000;
 
 /** Names the package script that a slow upgrade is waiting for. The script is only reported and never killed. */

@@ -137,7 +137,8 @@ async function warnAboutKeptConffiles(
 }
 
 /**
- * A reboot invalidates the drain, because stopped guests start with the node, some of them after a delay.
+ * Checks that the node has not rebooted since it was drained. After a reboot the node may no longer be empty, because stopped guests start
+ * at boot, some of them after a delay.
  *
  * @throws PauseError if the node has rebooted.
  */

@@ -1,6 +1,7 @@
 /**
- * Runs a CA that reads a request from stdin and prints the certificate. The CA's key never leaves its machine, and only a dedicated user
- * can read it. Output before the first certificate is ignored, because openssl 3.5 prints its check of the request there.
+ * Runs a certificate authority (CA) command that reads a signing request from stdin and prints the certificate. The CA's key never leaves
+ * the CA's machine, and only a dedicated user can read it. Output before the first certificate is ignored, because openssl 3.5 first prints
+ * the result of verifying the request.
  */
 import type { Argv } from '../../../ports/shell.ts';
 import {
@@ -51,7 +52,7 @@ export const printStepCaRootCertificateScript = `${enterHomeScript}; step ca roo
 export type CertificateAuthority =
   | { readonly kind: 'openssl'; readonly user: string; readonly certificate: string; readonly key: string; readonly passwordFile?: string }
   | { readonly kind: 'step'; readonly user: string; readonly provisioner: string; readonly passwordFile: string }
-  /** `root` holds the CA certificate, because a custom command does not print it. */
+  /** A custom signing command. `root` holds the CA certificate, because the command does not print that certificate. */
   | { readonly kind: 'command'; readonly command: Argv; readonly root: string };
 
 export interface IssuedCertificate {
@@ -64,7 +65,7 @@ export interface IssuedCertificate {
 const signTimeoutMs = 60_000;
 
 /**
- * Returns what the CA printed. The caller still has to validate it.
+ * Has the CA sign a request and returns the CA's output. The caller still has to validate the certificate.
  *
  * @throws CommandFailedError, ShellError
  */
@@ -89,12 +90,14 @@ export async function readCaCertificate(hostShell: HostShell, authority: Certifi
   return runCommandOrThrow(hostShell, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
 }
 
-/** Matches lines that explain nothing: positions in openssl's source code, and `step` confirming its choices. */
+/**
+ * Matches error output that is useless to the user: openssl's source code locations, and the confirmations and hints of Smallstep's `step`.
+ */
 const noiseLinePattern = /^[0-9A-F]{8,}:error:|^\u2714 |^Re-run with /;
 
-/** These errors of `step` name command-line flags that the administrator never typed, so they are reworded. */
+/** These errors from Smallstep's `step` tool mention command-line flags that the administrator never typed, so they are reworded. */
 const stepErrorTranslations: readonly (readonly [said: RegExp, means: string])[] = [
-  // The name of the flag differs between releases.
+  // The flag is called `--issuer` or `--provisioner`, depending on the version of `step`.
   [/^invalid value '(.*)' for flag '--(?:issuer|provisioner)'$/, 'the CA has no provisioner named $1'],
   [/^flag '--ca-url' is required .*/, 'step ca bootstrap has not been run for the CA user'],
 ];

@@ -1,6 +1,6 @@
 /**
- * Manages a key and certificate on disk. The new pair waits in the same folder until it is installed, and the old pair stays there until
- * the new one is verified. Both use hidden files, so a server that loads the whole folder ignores them.
+ * Manages a TLS key and certificate on disk. A new key pair is stored in the same folder until it is installed, and the old key pair is
+ * kept there until the new one is verified. Both are stored as hidden files, so a server that loads the whole folder ignores them.
  */
 import { isIP } from 'node:net';
 import { parseSubjectAltNames, buildCertificateSubject, type SigningRequest } from '../x509.ts';
@@ -10,7 +10,7 @@ import { rawQuery, runQuery, nonEmptyLines, textQuery, optionalFileQuery, type Q
 
 export interface TlsKeyPairPaths {
   readonly certificate: string;
-  /** The path of the key. It equals `certificate` if one file holds both, with the certificate first. */
+  /** The path of the private key. It equals `certificate` if a single file holds the certificate followed by the key. */
   readonly key: string;
   /** New files belong to this user, or to root if it is not set. */
   readonly owner?: string;
@@ -23,7 +23,10 @@ function getGenerationPath(path: string, generation: KeyPairSlot): string {
   return generation === 'now' ? path : `${path.slice(0, nameStart)}.${path.slice(nameStart)}.proxroll-${generation}`;
 }
 
-/** The new key always gets a file of its own, even if key and certificate will share one. */
+/**
+ * Returns the path for a newly generated key. This is always a separate file, even if the key and certificate are later installed as one
+ * file.
+ */
 function getNextKeyPath({ key, certificate }: TlsKeyPairPaths): string {
   return getGenerationPath(key === certificate ? `${key}.key` : key, 'next');
 }
@@ -58,7 +61,7 @@ const safeCopyFunction = `${safeOpenFunction}\ncopy() { reach "$1"; exec 4<&3; r
 export const generatePrivateKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 1; shift; exec "$@" -keyout /proc/self/fd/3';
 
 /**
- * Returns the signing request in PEM format.
+ * Generates a new private key on the host and returns a signing request for it in PEM format.
  *
  * @throws CommandFailedError, ShellError
  */
@@ -81,12 +84,13 @@ export async function createKeyAndSigningRequest(hostShell: HostShell, files: Tl
 /** These options make openssl print only the parts of a request that are checked. */
 const requestPrintOptions = 'no_header,no_version,no_pubkey,no_signame,no_sigdump';
 
-/** openssl prints these headings even for a request that asks for nothing else. */
+/** openssl prints these headings even if a signing request has no attributes or extensions. */
 const headings = new Set(['Attributes:', '(none)', 'Requested Extensions:']);
 
 /**
- * Parses a request with openssl on a trusted machine. The request is re-encoded first, so that the CA receives only what was checked. A
- * separate openssl call prints the contents: if both came in one output, a crafted name could fake the separator between them.
+ * Parses a signing request with openssl on a trusted machine. The request is re-encoded first, so that the CA receives only what was
+ * checked. Its contents are printed by a second openssl call, because if the request and its contents shared one output, a crafted name
+ * could fake the separator between them.
  *
  * @returns `undefined` if the request is invalid.
  */
@@ -116,7 +120,7 @@ export function decodeCsrQuery(request: string): Query<SigningRequest | undefine
     requestPrintOptions,
   );
   return rawQuery({ ...command, stdin: request }, ({ exitCode, stdout }) => {
-    // Only the first line is the subject. A later line that looks like one comes from a name that contains a line break.
+    // Only the first line is the real subject. A later "Subject:" line can only come from a name that contains a line break.
     const [first = '', ...lines] = nonEmptyLines(stdout).map((line) => line.trim());
     if (exitCode !== 0 || !first.startsWith('Subject:')) return undefined;
     const isNamesHeading = (line: string | undefined): boolean => line === 'X509v3 Subject Alternative Name:';
@@ -211,8 +215,8 @@ export const installKeyPairScript = [
 ].join('\n');
 
 /**
- * Replaces the live key and certificate with the new ones, and is safe to call twice. The certificate is installed last, so its presence
- * proves that the key is in place too.
+ * Replaces the live key and certificate with the new ones. It is safe to call this twice. The certificate is installed last, so if the new
+ * certificate is in place, the new key is too.
  */
 export async function installNextKeyPair(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [

@@ -1,6 +1,7 @@
 /**
- * Talks to the API of Nginx Proxy Manager, as of version 2.15.1. Responses contain all private keys, so only short error messages are ever
- * shown. nginx uses an uploaded certificate only after a host is saved again, which tests the configuration and reloads it.
+ * A client for the API of Nginx Proxy Manager, as of version 2.15.1. API responses contain private keys, so only short error messages from
+ * them are ever shown. nginx starts using an uploaded certificate only after a proxy host is saved again, because saving tests and reloads
+ * the nginx configuration.
  */
 import { z } from 'zod';
 import { parseCertificateChain } from '../x509.ts';
@@ -14,7 +15,7 @@ import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebService
 export interface ProxyManagerCertificate {
   readonly id: number;
   readonly name: string;
-  /** Uploaded certificates have the provider `other`. */
+  /** Where the certificate comes from. Nginx Proxy Manager uses the value `other` for uploaded certificates. */
   readonly provider: string;
   /** The PEM chain, with the server's certificate first. It is empty before the first upload. */
   readonly certificate: string;
@@ -24,9 +25,9 @@ export interface ProxyManagerCertificate {
 export interface ProxyManagerHost {
   readonly kind: HostKind;
   readonly id: number;
-  /** A stream has no hostnames. */
+  /** The host's domain names. The list is empty for a stream (a TCP or UDP port forward). */
   readonly names: readonly string[];
-  /** Only a stream has a port of its own. */
+  /** The listening port, which is set only for a stream (a TCP or UDP port forward). */
   readonly port?: number;
   /** A host is served if it is enabled and nginx has accepted its configuration. */
   readonly served: boolean;
@@ -42,7 +43,7 @@ const hostSchema = z.object({
   certificate_id: optionalJsonField(z.number()),
   domain_names: optionalJsonField(z.array(z.string())),
   incoming_port: optionalJsonField(z.number()),
-  // Older versions send 1 instead of `true`.
+  // Older versions of Nginx Proxy Manager send 1 instead of `true`.
   enabled: z.coerce.boolean(),
   meta: optionalJsonField(z.object({ nginx_online: optionalJsonField(z.boolean()) })),
 });
@@ -65,7 +66,7 @@ const versionSchema = z.object({ version: z.object({ major: z.number(), minor: z
 const userSchema = z.object({ permissions: z.object({ visibility: z.string() }) });
 const errorSchema = z.object({ error: z.union([z.string(), z.object({ message: z.string() })]) });
 
-/** Saving a host is slow, because it runs nginx several times. */
+/** The timeout is long because Nginx Proxy Manager runs nginx several times whenever a host is saved. */
 const requestTimeoutMs = 60_000;
 /** Responses can be large, because each certificate comes with its key and all of its hosts, of which there may be thousands. */
 const maxResponseBytes = 64 * 1024 * 1024;
@@ -129,7 +130,8 @@ export class ProxyManagerClient {
   }
 
   /**
-   * Reloads nginx by saving a host unchanged. It never saves a "404 host", because versions 2.13.0 to 2.15.1 then remove its certificate.
+   * Makes Nginx Proxy Manager reload nginx by saving one of its hosts without changes. A "404 host" is never used for this, because saving
+   * such a host removes its certificate in versions 2.13.0 to 2.15.1.
    *
    * @returns `false` if there is no host that can be saved.
    */
@@ -146,7 +148,7 @@ export class ProxyManagerClient {
     return true;
   }
 
-  /** Returns `undefined` before the first upload. */
+  /** Returns the certificate and key of an entry, or `undefined` if nothing has been uploaded to that entry yet. */
   async getKeyPair(id: number): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
     const row = this.#parse(certificateSchema, await this.#request({ method: 'GET', path: `/nginx/certificates/${id}`, effect: 'reads' }));
     const meta = metaSchema.safeParse(row.meta).data;
@@ -164,7 +166,7 @@ export class ProxyManagerClient {
   async uploadCertificate(id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> {
     const [leaf, ...intermediates] = parseCertificateChain(pair.certificate) ?? [];
     if (leaf === undefined) throw new Error('no certificate to upload');
-    // A part that is left out of the upload keeps its old content.
+    // Nginx Proxy Manager keeps the old content of any file that is left out of the upload.
     const parts = {
       certificate: leaf.pem,
       certificate_key: pair.key,
@@ -213,7 +215,7 @@ export class ProxyManagerClient {
     }
   }
 
-  /** The version can be read without logging in. */
+  /** Reads the version of Nginx Proxy Manager, which does not require a login. */
   async #readVersion(): Promise<string> {
     const response = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
     if (response.status >= 500) throw new WebServiceError('silent', `the API is still starting (HTTP ${response.status})`, '');
@@ -301,7 +303,11 @@ export class ProxyManagerClient {
     );
   }
 
-  /** @throws WebServiceError, whose message never quotes the response because that may contain keys. */
+  /**
+   * Parses a JSON response with the given schema.
+   *
+   * @throws WebServiceError if the response does not match. The message never quotes the response, which may contain private keys.
+   */
   #parse<T>(schema: z.ZodType<T>, response: HttpResponse): T {
     const parsed = parseJsonResponse(response, schema);
     if (parsed === undefined)

@@ -24,9 +24,10 @@ export interface CertificateStepDefinition<R extends StepRecoveryData> {
 }
 
 /**
- * Creates a step handler. If an error needs the administrator, this certificate fails and the others continue.
+ * Creates the handler for a certificate step. If an error needs the administrator's attention, only this certificate fails, and the run
+ * continues with the other certificates.
  *
- * @param what Completes the headline of a failure, such as `was not renewed`.
+ * @param what - The end of the failure headline, such as `was not renewed`.
  */
 export function defineCertificateStep<R extends StepRecoveryData>(
   traits: Omit<StepTraits, 'attempts' | 'work'>,

@@ -15,8 +15,9 @@ import { certificateFileQuery, deleteUnusedKeyFiles, unusedKeyFilesQuery } from 
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /**
- * The state that is saved in the journal before a certificate is installed. `fingerprint` identifies the new certificate and `before` the
- * old one. For each of `names`, `shown` has the fingerprint that clients received, or an empty string.
+ * The state that is saved in the journal before a certificate is installed. `fingerprint` identifies the new certificate, and `before`
+ * identifies the old certificate. `shown` holds the fingerprint that clients received for each host name in `names`, or an empty string if
+ * they received none.
  */
 export type CertificateDeploymentRecord = {
   readonly fingerprint: string;
@@ -25,7 +26,7 @@ export type CertificateDeploymentRecord = {
   readonly shown: readonly string[];
 };
 
-/** Returns `undefined` if the deploy step has not started yet. */
+/** Returns the state that the deploy step saved in the journal, or `undefined` if that step has not started yet. */
 export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeploymentRecord | undefined {
   return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeploymentRecord | undefined;
 }
@@ -47,8 +48,8 @@ export const deployCertificateHandler = defineCertificateStep<CertificateDeploym
     },
     run: async ({ target }, { fingerprint }) => {
       if (getInstalledCertificate(target)?.fingerprint !== fingerprint) {
-        // A trial reload comes first, so that a server with a broken configuration is left unchanged. It is skipped for the first
-        // certificate, because the configuration may then refer to files that do not exist yet.
+        // The server is reloaded once before the installation, so that a broken server configuration is detected while nothing has changed.
+        // This test is skipped if no certificate is installed yet, because the configuration may then refer to files that do not exist.
         if (getInstalledCertificate(target) !== undefined) await target.reload();
         await target.installNext();
       }
@@ -127,7 +128,7 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
       if (target.names.length > 0 && mismatches.length === 0) return { yes: true, detail: target.names.join(', ') };
       const waitedMs = clock.elapsed() - (lastReloadMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
       if (waitedMs < handoverMs && target.names.length > 0) return { yes: false, seen: mismatches.join('; ') };
-      // The server may not be configured to use its first certificate yet, which is only worth a warning.
+      // If this is the server's first certificate, the server may not be configured to use it yet. That is a warning and not a failure.
       if (target.names.length > 0 && !(first && mismatches.length === target.names.length))
         return { yes: false, seen: mismatches.join('; '), again: true };
       await context.record({

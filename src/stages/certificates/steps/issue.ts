@@ -1,4 +1,4 @@
-/** Creates a new key and certificate next to the ones in use. */
+/** Creates a new key and certificate and stores them beside the current ones, without installing them. */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { explainSigningFailure } from '../clients/certificate-authority.ts';
 import {
@@ -26,7 +26,7 @@ import { getOwnNodeShell } from '../resolve-host.ts';
 import { CertificateTargetError } from '../targets/target.ts';
 import { defineCertificateStep } from './define-step.ts';
 
-/** A certificate with a shorter lifetime leaves too little margin for weekly runs. */
+/** Certificates should be valid for at least this long. Otherwise, weekly runs have too few chances to renew them before they expire. */
 const minLifetimeMs = 21 * 86_400_000;
 
 export const issueCertificateHandler = defineCertificateStep(
@@ -37,7 +37,8 @@ export const issueCertificateHandler = defineCertificateStep(
       const { runtime } = context;
       const lookup = { ports: runtime.ports, config: runtime.config, cluster: context.getClusterState() };
       await deleteUnusedKeyFiles(hostShell, files);
-      // The request is checked on the local node, because it comes from another machine and a CA signs whatever it is given.
+      // The signing request comes from another machine, and a CA signs whatever it is given, so the request is validated on the local node
+      // first.
       const request = await inspectSigningRequest(
         getOwnNodeShell(lookup),
         await createKeyAndSigningRequest(hostShell, files, settings.names),

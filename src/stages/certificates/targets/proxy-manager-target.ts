@@ -1,4 +1,7 @@
-/** Deploys a certificate to Nginx Proxy Manager. The entry keeps its ID, so all of its hosts go on using it. */
+/**
+ * Deploys a certificate to Nginx Proxy Manager. The existing certificate entry is overwritten and keeps its ID, so the proxy hosts that use
+ * the entry get the new certificate.
+ */
 import type { PasswordCredentials } from '../../../model/network/credentials.ts';
 import {
   mutatingCommand,
@@ -45,7 +48,7 @@ export async function openProxyManagerTarget(
   const hostShell = getOwnNodeShell(lookup);
   const hosts = (entry?.hosts ?? []).filter(({ served }) => served);
   const servedNames = [...new Set(hosts.flatMap((proxyHost) => proxyHost.names))];
-  // A stream has no hostnames of its own, so its clients may use any of the configured names.
+  // A stream (a port forward in Nginx Proxy Manager) has no host names, so its clients may use any of the configured names.
   const stream = servedNames.length === 0 ? hosts.find(({ port }) => port !== undefined) : undefined;
   const reload = async (): Promise<void> => {
     if (entry === undefined || hosts.length === 0) return;
@@ -63,7 +66,7 @@ export async function openProxyManagerTarget(
     await reloadNginxInContainer(guestShell, settings.container);
   };
   const upload = async (id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> => {
-    // With a mismatched key nginx would not start again, which would take all of its sites down.
+    // The key pair is checked first, because nginx cannot start with a key that does not match, which would take all of its sites down.
     const problem = findKeyPairProblem(pair.key, pair.certificate);
     if (problem !== undefined)
       throw new CertificateTargetError(problem, 'create a new key and certificate: proxroll run --stage certificates --renew');
@@ -105,7 +108,8 @@ function isSameCertificate(pem: string, otherPem: string): boolean {
 }
 
 /**
- * Finds the entry to renew: the configured one, otherwise the one used by hosts with these names, otherwise the one called `name`.
+ * Finds the certificate entry to renew in Nginx Proxy Manager. An entry that is named in the configuration has priority, followed by the
+ * entry that hosts with the configured host names use, and finally the entry called `name`.
  *
  * @returns `undefined` if there is no entry yet.
  * @throws CertificateTargetError if several entries match, or if Nginx Proxy Manager renews the entry itself.
@@ -142,7 +146,7 @@ export function findProxyManagerCertificate(
 }
 
 /**
- * Reloads nginx instead of restarting it, because it would not start again with a broken configuration.
+ * Reloads nginx in its Docker container. A restart is avoided, because nginx would stay down if its configuration were broken.
  *
  * @throws CertificateTargetError
  */
@@ -168,7 +172,11 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
     );
 }
 
-/** @throws CertificateTargetError unless exactly one running container matches. */
+/**
+ * Finds the running container with the wanted name or, failing that, the container whose name contains it.
+ *
+ * @throws CertificateTargetError unless exactly one running container matches.
+ */
 export function findContainerByName(running: readonly string[], wanted: string): string {
   if (running.includes(wanted)) return wanted;
   const matches = running.filter((name) => name.includes(wanted));

@@ -11,7 +11,10 @@ import { matchOutputOrThrow, optionalFileQuery, type Query, type CommandOutputOr
 
 export const aptStatusFile = '/run/proxroll-apt';
 
-/** The script tests the status file first, because apt fails if it cannot write to it (seen with apt 2.6). */
+/**
+ * This script first checks that the status file is writable and otherwise uses /dev/null, because apt fails if it cannot write its status
+ * (seen with apt 2.6).
+ */
 export const aptStatusWrapperScript = 'to=$1; shift; echo >"$to" || to=/dev/null; exec "$@" 3>"$to"';
 
 /** Wraps an apt command so that it writes its progress to the status file. */
@@ -30,7 +33,9 @@ export const aptStatusAwkScript = [
   'END { print unpacked + 0, configured + 0, last }',
 ].join('\n');
 
-/** The result is `undefined` if apt has not reported anything yet, or was started without a status channel. */
+/**
+ * Reads apt's current progress. The result is `undefined` if apt has not reported anything yet, or was started without `APT::Status-Fd`.
+ */
 export const aptStatusQuery: Query<AptProgress | undefined> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'awk', aptStatusAwkScript, aptStatusFile),
   undefined,
