@@ -44,7 +44,7 @@ const requestHandler = createWebUiRequestHandler({
   secret: createHash('sha256').update(key).digest('hex'),
   sendAction: (request) =>
     requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parseWebUiActionResult, (error: Error) => ({
-      refused: 'the proxroll service that performs page actions cannot be reached',
+      refused: 'cannot reach the proxroll service that carries out actions from the web UI',
       seen: error.message,
       next: 'run this on the node: proxroll page on',
     })),

@@ -153,7 +153,7 @@ const httpFailureTexts: Readonly<Record<HttpRequestError['kind'], string>> = {
 const mailFailureTexts: Readonly<Record<MailError['kind'], string>> = {
   unreachable: 'cannot be reached',
   'no-answer': 'does not respond',
-  later: 'is temporarily not accepting mail',
+  later: 'is not accepting mail at the moment',
   certificate: 'does not offer TLS with a trusted certificate',
   login: 'refused the login',
   refused: 'refused the mail',

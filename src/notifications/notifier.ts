@@ -75,7 +75,7 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
     try {
       return await deliver(receiver, message);
     } catch (error) {
-      return { kind: 'refused', why: `it could not be sent: ${(error as Error).message}` };
+      return { kind: 'refused', why: `the notification could not be sent: ${(error as Error).message}` };
     }
   }
 

@@ -107,8 +107,8 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         outcome:
           event.outstanding.length === 0
             ? 'cancelled, temporary changes undone'
-            : `cancelled, ${pluralize(event.outstanding.length, 'change')} to undo by hand`,
-        text: 'Nodes that were already patched stay patched.',
+            : `cancelled, ${pluralize(event.outstanding.length, 'change')} to revert manually`,
+        text: 'Updates that were already installed are not rolled back.',
         facts: toNotificationFacts(
           ...event.outstanding.map((text): NameValuePair => ['undo by hand', text]),
           ...listMachineResultNotificationFacts(state),
@@ -159,7 +159,7 @@ export function buildRunBlockedNotification(
     ...base,
     severity: 'error',
     outcome: `not started: ${blockers[0]?.what ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
-    text: 'Nothing was changed. For the full list, run: proxroll check',
+    text: 'Nothing was changed. To see all problems, run: proxroll check',
     code: blockers[0]?.check ?? '3',
     facts: toNotificationFacts(
       ...blockers
@@ -200,7 +200,7 @@ export function buildRunFailedNotification(
     kind: 'failed',
     severity: 'error',
     outcome: 'the run was interrupted by an error',
-    text: 'Operations that were already started keep running on the nodes. The run can be resumed where it stopped.',
+    text: 'Operations that had already started continue on the nodes. The run can be resumed where it stopped.',
     code: '1',
     facts: toNotificationFacts(['seen', why], ['next', 'check the log (journalctl -u proxroll), then run: proxroll resume']),
   };
@@ -233,7 +233,7 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
     host,
     atMs,
     outcome: 'test message',
-    text: 'If you can read this, proxroll can reach you. Nothing has happened on the cluster.',
+    text: 'This is a test notification from proxroll. Nothing was changed on the cluster.',
     facts: toNotificationFacts(['next', 'nothing to do']),
   };
 }

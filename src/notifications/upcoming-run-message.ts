@@ -43,7 +43,11 @@ export function buildUpcomingRunNotification(
   const lines = [...listPlanFacts(plan, earlier), skip];
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
-    const advice = [blocker.seen, blocker.next, ...(isOnlyBlocker ? [] : ['for the other blockers, run: proxroll check'])]
+    const advice = [
+      blocker.seen,
+      blocker.next,
+      ...(isOnlyBlocker ? [] : ['to see the other problems that block the run, use: proxroll check']),
+    ]
       .filter((part) => part !== '')
       .join('; ');
     return {
@@ -108,7 +112,7 @@ export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunStat
   }
   // With `drain: when-rebooting`, the plan does not list the guests of a node.
   const undecided = plan.tracks.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
-    ? ['which other guests go down is decided when their node reboots']
+    ? ['other guests may also have downtime, which is decided just before their node reboots']
     : [];
   return [...[...titles].map(([duration, names]) => `${formatTruncatedList(names)} ${duration}`), ...undecided].join('; ') || 'none';
 }

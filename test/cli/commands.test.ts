@@ -603,7 +603,7 @@ test('status must say that a run is being cancelled, by whom, and what is still 
 });
 
 const cancels: readonly [obligation: string, command: string, actions: Partial<CliActions>, asked: readonly string[], exit: number][] = [
-  ['with a change to undo by hand it must exit 4', 'cancel', ends({ ...running, phase: 'abandoned' }), ['cancel', 'followRun'], 4],
+  ['with a change to revert manually it must exit 4', 'cancel', ends({ ...running, phase: 'abandoned' }), ['cancel', 'followRun'], 4],
   ['with everything undone it must exit 0', 'cancel', ends({ ...finished, phase: 'abandoned' }), ['cancel', 'followRun'], 0],
   [
     'one that is under way must be joined',

@@ -173,7 +173,7 @@ test('a defect in sending must be told and not thrown', async () => {
   await clock.drive(tells.close(1000));
   assert.deepEqual(
     lost.map(({ why }) => why),
-    ['it could not be sent: a defect'],
+    ['the notification could not be sent: a defect'],
   );
 });
 

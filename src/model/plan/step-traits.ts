@@ -71,7 +71,7 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
     deadlineKeys: ['drain', 'guest'],
     attempts: 'other',
     mustStayReachable: true,
-    awaited: 'its last guests to shut down',
+    awaited: 'its remaining guests to shut down',
     usuallyS: 60,
     work: 'moving guests away',
   },

@@ -129,7 +129,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: ({ guest, vmid, home, to, askedAtMs }) =>
       askedAtMs === undefined
         ? `on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home} ${guest === 'lxc' ? '--restart 1' : '--online 1'}`
-        : `when it is down, on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home}; on ${home}: ${getGuestCliTool(guest)} start ${vmid}`,
+        : `once the guest has shut down, on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home}; on ${home}: ${getGuestCliTool(guest)} start ${vmid}`,
   },
   'guest-stopped': {
     name: ({ title, home }) => `${title} stopped on ${home}`,
@@ -147,7 +147,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   'ha-stopped': {
     name: ({ title, home }) => `${title} stopped on ${home}`,
-    text: ({ title, home }) => `${title} is stopped on ${home}, and the HA manager does not start it`,
+    text: ({ title, home }) => `${title} is stopped on ${home}, and the HA manager will not start it`,
     byHand: (change) => `ha-manager set ${getServiceId(change)} --state ${change.requested}`,
   },
   closed: {

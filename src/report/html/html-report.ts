@@ -38,7 +38,7 @@ export function renderHtmlReport(report: RunReport): string {
       <body>
         ${renderHeader(report)}
         <main>
-          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderTimeline(report, renderReportTable({ ...buildReportStepsTable(report), summary: 'Every step with its time and reason', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
+          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderTimeline(report, renderReportTable({ ...buildReportStepsTable(report), summary: 'All steps with their times and reasons', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
         </main>
         <footer>
           <p>

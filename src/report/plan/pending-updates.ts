@@ -46,7 +46,7 @@ function formatConfigSnippet(
   { configFile = defaultConfigFile }: TextOutputOptions,
 ): readonly string[] {
   if (lines.length === 0) return [];
-  return ['', `To ${verb} any of the others, add their lines to ${configFile}:`, '', ...parentKeys, ...lines];
+  return ['', `To ${verb} any of the others, add the matching lines below to ${configFile}:`, '', ...parentKeys, ...lines];
 }
 
 function formatReasonWithFix(why: string, lift = ''): string {

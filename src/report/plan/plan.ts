@@ -242,7 +242,7 @@ export function describePlannedMigrations(moves: MigrationPlanSummary | undefine
 }
 
 function describeSpareCapacity({ spare }: Extract<MigrationPlanSummary, { kind: 'planned' }>): readonly string[] {
-  if (spare.length === 0) return ['if another node fails during the run, there is still capacity for its guests'];
+  if (spare.length === 0) return ['if another node fails during the run, the remaining nodes still have enough memory for its guests'];
   const away = `${spare.length === 1 ? '' : 'one of '}${formatLimitedList(spare.map(({ node }) => node))}`;
   const missing = formatBytes(Math.max(...spare.map(({ missingBytes }) => missingBytes)));
   return [`if another node fails while ${away} is down, the remaining nodes are short of up to ${missing} of memory`];

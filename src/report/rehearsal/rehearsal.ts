@@ -145,7 +145,7 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
     case 'goes-on':
       return [colourize('green', `A run would finish after about ${after}.`)];
     case 'nothing-to-do':
-      return ['A run would find nothing to do.'];
+      return ['A run would have nothing to do.'];
     case 'blocked':
       return formatFindings(end.findings, options).trimEnd().split('\n');
     case 'paused':
@@ -156,13 +156,13 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
       ];
     case 'away':
       return [
-        ...inRed(`After about ${after} the run would stop: ${end.node} is off and does not come back by itself.`),
+        ...inRed(`After about ${after} the run would stop: ${end.node} is powered off and will not start on its own.`),
         ...wrapWithIndent('  next: ', `switch ${end.node} on; the run continues automatically once it has booted`, width),
       ];
     case 'abandoned':
       return [`The run was cancelled after ${after}.`];
     case 'busy':
-      return ['Nothing was started: another run holds the cluster.'];
+      return ['The run would not start, because another run is in progress on this cluster.'];
     case 'failed':
       return [
         ...inRed(`proxroll would end with an error after about ${after}: ${end.why}`),

@@ -76,10 +76,11 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, colouriz
       ? []
       : wrapWithIndent(
           '',
-          `In ${down.length} of them a node loses power and its guests stop with it. The power loss causes this, not proxroll.`,
+          `In ${down.length} of these cases a node loses power and its guests stop with it. This is caused by the power loss, not by proxroll.`,
           width,
         );
-  if (broken.length + stuck.length === 0) return [...interrupted, colourize('green', 'proxroll itself causes no damage in any of them.')];
+  if (broken.length + stuck.length === 0)
+    return [...interrupted, colourize('green', 'proxroll itself causes no damage in any of these cases.')];
   return [
     ...interrupted,
     ...(broken.length === 0
@@ -87,13 +88,13 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, colouriz
       : [
           colourize(
             'red',
-            `SAFETY VIOLATION in ${broken.length} of them. This is a bug in proxroll. Do not start a run, and please report it.`,
+            `SAFETY VIOLATION in ${broken.length} of the simulated failures. This is a bug in proxroll. Do not start a run, and please report it.`,
           ),
         ]),
     ...broken.flatMap(({ words, broken: texts }) => texts.flatMap((text) => wrapWithIndent(`  '${words}': `, text, width))),
     ...(stuck.length === 0
       ? []
-      : [colourize('red', `The run hangs in ${stuck.length} of them. This is a bug in proxroll; please report it.`)]),
+      : [colourize('red', `The run hangs in ${stuck.length} of the simulated failures. This is a bug in proxroll; please report it.`)]),
     ...stuck.flatMap(({ words }) => wrapWithIndent('  ', `'${words}'`, width)),
   ];
 }
@@ -157,7 +158,7 @@ function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: st
     case 'blocked':
       return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.next).join('; '), outcome)];
     case 'away':
-      return ['stops until it is back', 'switch that node on; the run continues automatically once it has booted'];
+      return ['stops until it is back', 'power the node on; the run continues automatically once it has booted'];
     case 'abandoned':
     case 'busy':
       return [end.kind, 'proxroll status'];

@@ -291,5 +291,5 @@ function describeActiveEntry({ how, from, to = from }: GuestHistoryEntry): strin
 /** Describes the guest's downtime, or returns `undefined` if it kept running. */
 export function formatGuestInterruption(guest: GuestHistory): string | undefined {
   if (guest.interruptedMs > 0) return `at most ${formatDuration(guest.interruptedMs)}`;
-  return wasGuestInterrupted(guest) ? 'for a restart by the HA manager' : undefined;
+  return wasGuestInterrupted(guest) ? 'while the HA manager restarted it' : undefined;
 }

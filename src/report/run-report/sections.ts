@@ -128,7 +128,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   return {
     id: 'nodes',
     title: 'Plan and what happened',
-    tables: omitIfEmpty({ caption: 'Plan and what happened, by machine', columns, rows }),
+    tables: omitIfEmpty({ caption: 'Planned and actual results by machine', columns, rows }),
     ...(note === '' ? { empty: 'Nothing was planned.' } : { note }),
   };
 }

@@ -83,7 +83,7 @@ export function findRunDelays(
     })),
     ...spans.orphaned.map((orphan) => ({
       what: interruptedLabel,
-      why: 'its process ended unexpectedly: a crash, a kill or a power cut',
+      why: 'the proxroll process ended unexpectedly (it crashed, was killed or lost power)',
       ms: orphan.endedAtMs - orphan.startedAtMs,
     })),
     ...spans.steps.flatMap((span) => findRetryDelay(span, spans.pauses)),

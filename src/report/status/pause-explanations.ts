@@ -9,15 +9,15 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'check.blocked': {
     means:
       'The checks are repeated before each node, and one of them now fails. For example, a node went offline, a backup started, a disk filled up, or a node was put on hold.',
-    fix: 'Fix the reported problems until `proxroll check` reports no blocker.',
-    more: 'The next node has not been touched. At the end of a run, this can also mean that an already patched node has gone down. Its guests cannot move back until it is up again.',
+    fix: 'Fix the reported problems until `proxroll check` passes.',
+    more: 'The next node has not been touched. At the end of a run, this can also mean that an already patched node has gone down, so its guests cannot move back until that node is up again.',
   },
   'refresh.failed': {
     means: '`apt-get update` failed on a node. No package has changed.',
-    fix: 'Run `apt-get update` there and fix what it reports. If a repository has changed its label, suite or codename, run `apt-get update --allow-releaseinfo-change`.',
+    fix: 'Run `apt-get update` on that node and fix the errors that it reports. If a repository has changed its label, suite or codename, run `apt-get update --allow-releaseinfo-change`.',
   },
   'fetch.failed': {
-    means: 'Packages could not be downloaded. All nodes download before the first one is touched, so no package has changed.',
+    means: 'Packages could not be downloaded. Packages are downloaded on all nodes before any node is upgraded, so no package has changed.',
     fix: 'Check that `/var/cache/apt/archives` has free space, that the mirror is reachable, and that no other program holds the apt lock.',
   },
   'plan.moved': {
@@ -27,34 +27,34 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'first-node.done': {
     means:
-      'The first node is patched, and `after_first_node` pauses the run so that you can check it before the others follow. Its guests are back.',
-    fix: 'If all is well, resume. If not, `proxroll cancel` ends the run; the other nodes are unchanged.',
+      'The first node is patched, and `after_first_node` pauses the run so that you can check that node before the others are patched. Its guests have been moved back.',
+    fix: 'If the node works correctly, resume the run. Otherwise, end the run with `proxroll cancel`; the other nodes are unchanged.',
   },
   'maintenance.deadline': {
     means: 'The HA manager did not switch a node into or out of maintenance mode in time, or did not bring its services back.',
     fix: '`ha-manager status` shows the cause, such as a service in the error state, no node with enough capacity, or no master. The pause message lists the commands to run.',
-    more: 'The request is still in place, so it may still complete. A guest that the HA manager was moving when its node lost power keeps the lock `migrate`, which you have to remove.',
+    more: 'The request to the HA manager is still pending and may yet complete. If a node lost power while the HA manager was migrating a guest, that guest keeps its `migrate` lock, which you have to remove.',
   },
   'drain.no-target': {
-    means: 'A guest must leave a node, and no other node can take it. The guest is still running.',
+    means: 'A guest has to be migrated off a node, but no other node can host it. The guest is still running.',
     fix: 'Free up capacity on another node, or allow the guest to be shut down during the update: `guests: { by_vmid: { 101: shutdown } }`.',
   },
   'drain.refused': {
-    means: 'The migration of a guest failed. It is still running on its original node.',
-    fix: 'Fix the quoted error, migrate the guest yourself, or set its policy to `shutdown`.',
+    means: 'A guest could not be migrated. The guest is still running on its original node.',
+    fix: 'Fix the error shown in the pause message, migrate the guest yourself, or set its policy to `shutdown`.',
   },
   'drain.deadline': {
-    means: 'The node was not evacuated in time (`deadlines.drain`, `deadlines.guest`). A migration in progress continues.',
-    fix: 'Follow the migration with `qm status VMID --verbose`. It never finishes if the guest changes its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.',
+    means: 'The node was not evacuated in time (`deadlines.drain`, `deadlines.guest`). Any migration that is in progress keeps running.',
+    fix: 'Follow the migration with `qm status VMID --verbose`. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.',
   },
   'guest.lost': {
-    means: 'A guest that was running has stopped or cannot be found. No other guest is touched.',
-    fix: 'Find it (`qm status VMID`, `pct status VMID`), read its task log, and start it. If it may stay down, just resume.',
-    more: 'A VM can end up `paused` after a failed migration. If it does not start on a patched node, the new kernel may lack a device driver, so nodes that would get the same packages are held back.',
+    means: 'A guest that was running has stopped or cannot be found. No other guest is changed while the run is paused.',
+    fix: 'Locate the guest (`qm status VMID`, `pct status VMID`), read its task log, and start it. If the guest can stay stopped, just resume the run.',
+    more: 'A VM can end up `paused` after a failed migration. If a guest does not start on a patched node, the new kernel may lack a device driver, so proxroll does not install the same packages on further nodes.',
   },
   'guest.unresponsive': {
-    means: 'A guest that the run restarted responded before the restart, but no longer does. No other node is touched.',
-    fix: 'Check its console and fix the guest, then resume. If you resume without fixing it, proxroll ignores this problem for the rest of the run.',
+    means: 'A guest has stopped responding since the run restarted it. No other node is patched while the run is paused.',
+    fix: 'Open the console of the guest and fix the problem, then resume the run. If you resume without fixing it, proxroll ignores this problem for the rest of the run.',
     more: 'proxroll tests the guest agent and the configured `checks`, but only those that worked before the restart. It waits up to `deadlines.rejoin` for them.',
   },
   'protect.failed': {
@@ -63,8 +63,8 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'upgrade.failed': {
     means:
-      '`apt-get dist-upgrade` failed on a node. Do not reboot it, and do not patch another one, until dpkg is repaired. The node stays evacuated and in maintenance mode.',
-    fix: 'On that node: `dpkg --configure -a; apt-get -f install`. When `dpkg --audit` prints nothing, resume.',
+      '`apt-get dist-upgrade` failed on a node. Do not reboot that node or patch any other node until dpkg is repaired. The node stays evacuated and in maintenance mode.',
+    fix: 'Run `dpkg --configure -a; apt-get -f install` on that node. When `dpkg --audit` prints nothing, resume the run.',
     more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
   },
   'upgrade.deadline': {
@@ -72,12 +72,13 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     fix: "Run `journalctl -f -u 'proxroll-upgrade-*'` on the node to see whether it is waiting for a lock or for input. Resume when it has finished.",
   },
   'upgrade.incomplete': {
-    means: 'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot it.',
-    fix: 'Compare `apt-get -s dist-upgrade` and `dpkg --audit` on the node, and finish the upgrade by hand.',
+    means:
+      'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot the node until the upgrade is complete.',
+    fix: 'Run `apt-get -s dist-upgrade` and `dpkg --audit` on the node to see what is missing, then finish the upgrade manually.',
   },
   'guard.failed': {
     means:
-      'Before proxroll reboots its own node, it sets a timer on two other nodes that alerts you if the node does not come back. That timer could not be set or removed.',
+      'The reboot alert could not be set up or removed. Before proxroll reboots the node that it runs on, it starts a timer on two other nodes, which alerts you if the rebooted node does not come back.',
     fix: "On the node named in the pause message, run `systemctl list-timers 'proxroll-*'`.",
   },
   'trial.failed': {
@@ -86,44 +87,44 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     fix: 'Follow the advice in the pause message, or set `new_kernel: boot`.',
   },
   'certificate.failed': {
-    means: 'A certificate could not be renewed. Clients still get the old one.',
+    means: 'A certificate could not be renewed. Clients still receive the old certificate.',
     fix: 'Follow the advice in `proxroll report`, then run `proxroll run --stage certificates`.',
   },
   'reboot.unsafe': {
     means:
       'The last check before a reboot failed: quorum would be lost, or a guest is still running on the node. The node is patched but has not rebooted.',
-    fix: 'Bring the missing node back, or move the guest away.',
+    fix: 'Bring any offline node back online, or migrate the remaining guest to another node.',
   },
   'reboot.refused': {
     means: 'The node ignored the reboot command. On Proxmox VE 9 a program can block a reboot, as apt does while it installs.',
     fix: 'Run `systemd-inhibit --list` on the node, then wait for the listed program or stop it.',
   },
   'reboot.deadline': {
-    means: 'The node has not come back from its reboot. Do not reboot another one.',
-    fix: 'Check its console. If the new kernel hangs, choose the old one in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION`. When the node is up, resume; it is not rebooted again.',
-    more: 'With `new_kernel: try`, a power cycle brings the old kernel back. The remaining nodes would boot the same new kernel, so pin the old one on them too, hold the kernel package, or run `proxroll cancel`.',
+    means: 'The node has not come back from its reboot. Do not reboot any other node.',
+    fix: 'Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION`. When the node is up, resume the run; the node will not be rebooted again.',
+    more: 'With `new_kernel: try`, a power cycle brings the old kernel back. The remaining nodes would boot the same new kernel, so either pin the old kernel on those nodes too, hold the kernel package, or run `proxroll cancel`.',
   },
   'reboot.old-kernel': {
     means: 'The node booted a different kernel than expected.',
-    fix: 'Look for a pin or an EFI partition that was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Fix it and reboot the node; or keep this kernel by pinning it: `proxmox-boot-tool kernel pin VERSION`.',
+    fix: 'Check whether a kernel is pinned or an EFI partition was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: `proxmox-boot-tool kernel pin VERSION`.',
     more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, run `proxroll cancel`. To use the new one, select it in the boot menu of the node and resume.',
   },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
-    fix: 'On the node: `pvecm status`, `systemctl --failed`, `pvesm status`, `ceph -s`. When it is healthy, resume.',
-    more: 'proxroll checks its cluster membership, services, storages, configured interfaces, corosync links, clock, ZFS pools, HA and Ceph. The time spent starting guests does not count towards the deadline, and neither do up to six hours of Ceph recovery or ZFS resilvering.',
+    fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. When the node is healthy, resume the run.',
+    more: 'proxroll checks cluster membership, services, storages, configured interfaces, corosync links, the clock, ZFS pools, HA and Ceph on the node. The time spent starting guests does not count towards the deadline, and neither do up to six hours of Ceph recovery or ZFS resilvering.',
   },
   'rejoin.kernel-error': {
-    means: 'The kernel of the node logs errors that it did not log before the reboot.',
-    fix: 'Run `journalctl -k -p err` on the node. If the errors are harmless, resume: they are then accepted on all nodes of this run. `kernel_errors: warn` never pauses for them.',
+    means: 'The kernel log of the node shows errors that did not occur before the reboot.',
+    fix: 'Run `journalctl -k -p err` on the node. If the errors are harmless, resume the run, which then ignores them on all nodes. Set `kernel_errors: warn` to get a warning instead of a pause.',
   },
   'return.deadline': {
-    means: 'Guests have not returned to their node in time, or one that was shut down has not started.',
+    means: 'Some guests were not migrated back to their node in time, or a guest that was shut down has not started again.',
     fix: '`proxroll loans` lists these guests with the command that restores each one.',
   },
   'clean-up.failed': {
     means:
-      'Old kernels, or packages that are no longer needed, could not be removed (`clean_up`). The machine is patched, and if it is a node, its guests are back.',
+      'Old kernels, or packages that are no longer needed, could not be removed (`clean_up`). The machine itself is patched, and any guests that were moved off it have been moved back.',
     fix: 'Run `dpkg --audit` and `apt-get autoremove` on the machine, or set `clean_up: none`.',
   },
   'balancer.failed': {
@@ -133,19 +134,19 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'host.silent': {
     means:
       'A node has been unreachable for too long: the connection failed, the login was refused, or its host key changed. Its current state is unknown.',
-    fix: 'Make sure that it is up, and run `proxroll check` to test the connection to it. After resuming, proxroll first checks what has happened on the node.',
+    fix: 'Make sure that the node is up, and test the connection with `proxroll check`. When you resume the run, proxroll first checks what has happened on the node.',
   },
   'foreign.unparsable': {
     means: 'A command produced output that proxroll cannot parse. The pause message names the node and the command.',
-    fix: 'Run that command by hand, and fix what it reports. If its output looks normal, please report it, and patch this node by hand.',
+    fix: 'Run that command yourself and fix any errors that it reports. If its output looks normal, please file a bug report and patch this node manually.',
   },
   'window.closed': {
-    means: 'The next node would not be done before the maintenance window closes. No node is offline.',
+    means: 'There is not enough time to patch the next node before the maintenance window closes. No node is offline.',
     fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window.',
-    more: 'The run installs the packages that are current in the next window. A run that was approved with `--plan` installs only the approved packages instead, and pauses if they have changed.',
+    more: 'When the run continues in the next window, it installs the updates that are available at that time. A run that was approved with `--plan` installs only the approved packages instead, and pauses if they have changed.',
   },
   'run.deadline': {
-    means: 'The next node would not be done before the deadline of the whole run (`deadlines.run`). No node is offline.',
+    means: 'There is not enough time to patch the next node within the time limit for the whole run (`deadlines.run`). No node is offline.',
     fix: 'Raise `deadlines.run`, or run `proxroll cancel` and start a new run for the remaining nodes.',
   },
   'lock.lost': {
@@ -154,11 +155,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     fix: 'Check `pvecm status`, and make sure that no other run is in progress: `proxroll check`.',
   },
   'cluster.unready': {
-    means: 'The run was resumed, but there is no quorum or no `/etc/pve`, as after a power cut of the whole site.',
+    means: 'The run was resumed, but the cluster has no quorum or `/etc/pve` is not mounted, for example after a site-wide power outage.',
     fix: 'Start the missing nodes, then check `pvecm status` and `systemctl status pve-cluster`. Until the cluster has quorum, even `proxroll cancel` cannot undo anything.',
   },
   asked: {
     means: 'Someone paused the run, stopped the service, or shut the machine down.',
-    fix: 'Resume when you want it to continue.',
+    fix: 'Resume the run when you are ready to continue.',
   },
 };

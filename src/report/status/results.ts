@@ -253,7 +253,7 @@ export function formatPauseDetails(paused: RecordedPause, guestsDown: readonly s
 export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes): string {
   if (afterOneMore >= needed) return 'safe even if one more node fails';
   const counts = `${pluralize(present, 'vote')} now, ${needed} needed`;
-  return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so no guest can be started: ${counts}`;
+  return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so guests cannot be started: ${counts}`;
 }
 
 type GuestChangeState = Pick<RunState, 'loans' | 'guests' | 'steps'>;

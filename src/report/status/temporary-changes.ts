@@ -36,7 +36,7 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
       byHand:
         change.kind === 'ha-stopped'
           ? defaults.byHand
-          : `nothing while it is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
+          : `no action is needed while the guest is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
     };
   if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };

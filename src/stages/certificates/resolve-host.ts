@@ -31,7 +31,10 @@ export async function resolveCertificateHost(reference: MachineReference, lookup
   const vmid = typeof reference === 'number' ? reference : machine?.vmid;
   if (vmid === undefined) {
     if (machine === undefined)
-      throw new CertificateTargetError(`there is no node or machine named ${reference}`, 'add it under machines, or correct the name');
+      throw new CertificateTargetError(
+        `there is no node or machine named ${reference}`,
+        'add the host to the machines section of the configuration, or correct the name',
+      );
     return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { node: `${reference}` }) };
   }
   const guest = (await runQuery(getOwnNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);

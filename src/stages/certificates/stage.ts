@@ -95,7 +95,7 @@ function planCertificate(
   if (target.unconfiguredNames.length > 0)
     return {
       why: `the current certificate is also used for ${target.unconfiguredNames.join(', ')}, which the new one would not cover`,
-      lift: `list all of its names in certificates.${certificate}.names`,
+      lift: `list all host names of the certificate in certificates.${certificate}.names`,
     };
   const installed = getInstalledCertificate(target);
   const nowMs = runtime.ports.clock.now();
@@ -148,7 +148,7 @@ function planCertificate(
     earliestIssuer.validUntilMs < Math.min(installed?.validUntilMs ?? 0, nowMs + caExpiryWarningMs)
   )
     return {
-      why: `the CA ${earliestIssuer.subject} expires on ${formatIsoDay(earliestIssuer.validUntilMs)}, and this certificate stops working then`,
+      why: `the CA ${earliestIssuer.subject} expires on ${formatIsoDay(earliestIssuer.validUntilMs)}, after which clients will reject this certificate`,
       lift: 'create a new CA before that date and install it on your clients',
     };
   if (mismatches.length === 0) return certificateNotDueReason;
@@ -156,7 +156,7 @@ function planCertificate(
     stage: name,
     node,
     steps: [step('prove', `the server has not loaded the certificate: ${mismatches.join('; ')}`)],
-    gets: ['a server reload to load the certificate'],
+    gets: ['a server reload to activate the certificate'],
   };
 }
 

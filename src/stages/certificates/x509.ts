@@ -134,7 +134,7 @@ export function findCertificateProblems(
 ): readonly string[] {
   const chain = parseCertificateChain(certificate);
   const [leaf] = chain ?? [];
-  if (leaf === undefined) return ['it contains no complete PEM certificate'];
+  if (leaf === undefined) return ['the output contains no complete PEM certificate'];
   const roots = parseCertificateChain(root);
   const x509 = new X509Certificate(leaf.pem);
   const missing = names.filter((name) => !isCertificateValidForName(leaf, name));
@@ -200,7 +200,7 @@ export function isSelfSignedCertificate({ pem }: Certificate): boolean {
 export function findKeyPairProblem(key: string, certificate: string): string | undefined {
   if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(key)) return 'the key is protected by a passphrase';
   const [leaf] = parseCertificateChain(certificate) ?? [];
-  if (leaf === undefined) return 'there is no complete certificate for the key';
+  if (leaf === undefined) return 'the certificate that belongs to the key is missing or incomplete';
   try {
     const { publicKey } = new X509Certificate(leaf.pem);
     return publicKey.equals(createPublicKey(createPrivateKey(key))) ? undefined : 'the key and the certificate do not match';

@@ -89,7 +89,7 @@ export const createAptUpgradeHandler = (
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
-        what: `dpkg on ${node} has unfinished packages, so the upgrade cannot continue`,
+        what: `dpkg on ${node} has partially installed packages, so the upgrade cannot continue`,
         seen: formatDpkgAudit(unfinished),
         next: (retry) => `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
       });
@@ -103,12 +103,17 @@ export const createAptUpgradeHandler = (
       const removesMore = now.removals.some((name) => !set.removals.includes(name));
       const isAccepted = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
       if (isAccepted)
-        await context.record({ type: 'warned', subject: node, what: `its updates differ from the plan; added: ${added}`, next: '' });
+        await context.record({
+          type: 'warned',
+          subject: node,
+          what: `the available updates differ from the plan; added: ${added}`,
+          next: '',
+        });
       else
         throw new PauseError('plan.moved', {
           what: `the pending updates on ${node} have changed since the plan was made`,
           seen: `added: ${added}`,
-          next: 'run proxroll cancel, then start a new run to plan with the current packages',
+          next: 'run proxroll cancel, then start a new run, which will include the current updates',
         });
     }
     const again = listPackagesToReinstall(unfinished, set);

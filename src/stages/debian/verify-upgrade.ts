@@ -148,7 +148,7 @@ export function assertNotRebooted(node: string, expectedBootId: string | undefin
     what: `${node} rebooted before its upgrade finished`,
     seen: `its boot ID has changed; ${missing}`,
     next: (retry) =>
-      `find out why ${node} went down, then: ${retry}; guests that started at boot are evacuated again before the upgrade continues`,
+      `find out why ${node} went down, then: ${retry}; any guests that started at boot will be evacuated again before the upgrade continues`,
   });
 }
 

@@ -105,11 +105,11 @@ const ends: readonly (readonly [end: RehearsalEnd, text: string])[] = [
       next: look at the console of pve2, then: proxroll resume
     `,
   ],
-  [{ kind: 'nothing-to-do' }, '\n    A run would find nothing to do.\n    '],
+  [{ kind: 'nothing-to-do' }, '\n    A run would have nothing to do.\n    '],
   [
     { kind: 'away', node: 'pve1' },
     `
-    After about 20 min 47 s the run would stop: pve1 is off and does not come back by itself.
+    After about 20 min 47 s the run would stop: pve1 is powered off and will not start on its own.
       next: switch pve1 on; the run continues automatically once it has booted
     `,
   ],

@@ -75,13 +75,13 @@ test('the table must have a row for what comes to the same, whatever the node, a
     after 40 min
     the node that carries the run loses       drain   stops until it is back                    nothing
     power
-        next: switch that node on; the run continues automatically once it has booted
+        next: power the node on; the run continues automatically once it has booted
 
     12 rehearsals, one fault each; similar faults were sampled.
       pve2 stands for pve5, which take the same steps
     To see one of them in full: proxroll rehearse --fail 'pve2 down at drain'
 
-    proxroll itself causes no damage in any of them.
+    proxroll itself causes no damage in any of these cases.
     `),
   );
 });
@@ -103,7 +103,7 @@ test('a broken invariant must be shouted with the words that repeat it', () => {
   assert.match(text, /continues {2}SEE BELOW\n/);
   assert.match(
     text,
-    /\nSAFETY VIOLATION in 1 of them\. This is a bug in proxroll. Do not start a run, and please report it\.\n {2}'pve2 down at drain': invariant 1 /,
+    /\nSAFETY VIOLATION in 1 of the simulated failures\. This is a bug in proxroll. Do not start a run, and please report it\.\n {2}'pve2 down at drain': invariant 1 /,
   );
 });
 
@@ -118,7 +118,10 @@ test('guests that go down with their node and nodes that the run does not come t
   );
   assert.match(text, /continues {2}guests stop\n/);
   assert.match(text, /\nNOT REHEARSED: pve1, pve3\. A run without faults never reaches these steps\.\n/);
-  assert.match(text, /\nIn 1 of them a node loses power and its guests stop with it\. The power loss causes this,\s+not\s+proxroll\.\n/);
+  assert.match(
+    text,
+    /\nIn 1 of these cases a node loses power and its guests stop with it\. This is caused by the power\s+loss, not by proxroll\.\n/,
+  );
 });
 
 test('no line of the table must be longer than the width', () => {

@@ -170,7 +170,7 @@ test('a guest of the HA manager must be on the node on which it was seen, and a 
       .map((guest) => [formatGuestLocation(guest), formatGuestInterruption(guest)]),
     [
       ['on pve2, its original node', undefined],
-      ['on pve2, its original node', 'for a restart by the HA manager'],
+      ['on pve2, its original node', 'while the HA manager restarted it'],
     ],
   );
 });

@@ -90,9 +90,9 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
   [
     'that is damaged',
     [{ certificate: certificate.replace('MII', 'MXX'), publicKey }, expected],
-    ['it contains no complete PEM certificate'],
+    ['the output contains no complete PEM certificate'],
   ],
-  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['it contains no complete PEM certificate']],
+  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['the output contains no complete PEM certificate']],
   [
     'whose authority is damaged',
     [
@@ -113,7 +113,7 @@ test('reports an unusable key without quoting it', () => {
     'the key is protected by a passphrase',
   );
   assert.equal(findKeyPairProblem(key.replace('MC4', 'XXX'), certificate), 'the key is damaged');
-  assert.equal(findKeyPairProblem(key, ''), 'there is no complete certificate for the key');
+  assert.equal(findKeyPairProblem(key, ''), 'the certificate that belongs to the key is missing or incomplete');
 });
 
 test('renews a certificate when a third of its lifetime is left, and not before', () => {

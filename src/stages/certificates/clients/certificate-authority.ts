@@ -99,7 +99,7 @@ const noiseLinePattern = /^[0-9A-F]{8,}:error:|^\u2714 |^Re-run with /;
 const stepErrorTranslations: readonly (readonly [said: RegExp, means: string])[] = [
   // The flag is called `--issuer` or `--provisioner`, depending on the version of `step`.
   [/^invalid value '(.*)' for flag '--(?:issuer|provisioner)'$/, 'the CA has no provisioner named $1'],
-  [/^flag '--ca-url' is required .*/, 'step ca bootstrap has not been run for the CA user'],
+  [/^flag '--ca-url' is required .*/, 'the CA user has not run "step ca bootstrap" yet'],
 ];
 
 /** Picks the line of stderr that says what to fix. Colour codes are removed, because `step` prints them even without a terminal. */

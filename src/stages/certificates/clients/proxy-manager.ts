@@ -198,7 +198,7 @@ export class ProxyManagerClient {
       throw new WebServiceError(
         'refused',
         `certificate ${certificate} no longer exists in Nginx Proxy Manager`,
-        'check which certificate its proxy hosts should use',
+        'check which certificate the proxy hosts in Nginx Proxy Manager should use',
       );
   }
 
@@ -252,7 +252,7 @@ export class ProxyManagerClient {
       throw new WebServiceError(
         'refused',
         `the account ${identity} requires two-factor authentication`,
-        'create an account for proxroll without two-factor authentication that can manage hosts and certificates',
+        'create a separate account for proxroll that can manage hosts and certificates and does not use two-factor authentication',
       );
     if (login?.token === undefined)
       throw new WebServiceError('refused', 'the server at this address is not Nginx Proxy Manager', 'check npm.host and npm.port');
@@ -284,7 +284,7 @@ export class ProxyManagerClient {
         new WebServiceError(
           'refused',
           `the TLS certificate of the API is not trusted: ${detail}`,
-          'set npm.ca_file to a file on this node that contains its CA certificate',
+          'set npm.ca_file to a file on this node that contains the CA certificate for the API',
         ),
     );
   }
@@ -295,7 +295,11 @@ export class ProxyManagerClient {
       return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `the API is still starting (HTTP ${status})`, '');
     if (status === 404) return new PermissionDeniedError(this.account.user);
     if (method === 'PUT' && status === 500)
-      return new WebServiceError('refused', 'the nginx configuration test failed', 'run nginx -t in its container to see why');
+      return new WebServiceError(
+        'refused',
+        'the nginx configuration test failed',
+        'run nginx -t in the Nginx Proxy Manager container to see the error',
+      );
     return new WebServiceError(
       'refused',
       message === '' ? `the request failed with HTTP ${status}` : truncateWithEllipsis(message, 200),

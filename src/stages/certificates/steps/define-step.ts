@@ -60,7 +60,7 @@ export function defineCertificateStep<R extends StepRecoveryData>(
     run: (step, memo, context) => withTarget(step, context, (input) => run(input, memo)),
     probe: (step, memo, context) => withTarget(step, context, (input) => satisfied(input, memo)),
     pollMs: 2000,
-    onTimeout: (step, seen, next = 'fix that, then: proxroll run --stage certificates') => {
+    onTimeout: (step, seen, next = 'fix the problem, then run: proxroll run --stage certificates') => {
       const { code, reason } = createFailure(step, seen, next);
       return { code, reason };
     },

@@ -137,7 +137,7 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
         what: 'the certificate is installed, but no server uses it yet',
         next:
           target.needsCaCertificate === true
-            ? 'select it for your proxy hosts in Nginx Proxy Manager'
+            ? 'assign the certificate to your proxy hosts in Nginx Proxy Manager'
             : `configure your server to use ${target.files.certificate}`,
       });
       return { yes: true, detail: 'not in use yet' };

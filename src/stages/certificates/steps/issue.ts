@@ -48,7 +48,7 @@ export const issueCertificateHandler = defineCertificateStep(
       if (request === undefined || requestProblems.length > 0)
         throw new CertificateTargetError(
           `the signing request from ${hostShell.host.name} was rejected: ${requestProblems.join('; ')}`,
-          'check what openssl.cnf on that machine adds to requests',
+          'check whether openssl.cnf on that machine adds names or extensions to signing requests',
         );
       const { certificate, root } = await signWithConfiguredCa(settings.ca, request.request, lookup).catch((error: unknown) => {
         if (!(error instanceof CommandFailedError)) throw error;
@@ -78,7 +78,7 @@ export const issueCertificateHandler = defineCertificateStep(
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, and this certificate stops working then`,
+          what: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, after which clients will reject this certificate`,
           next: 'create a new CA before that date and install it on your clients',
         });
       if (leaf.validUntilMs - nowMs < minLifetimeMs)

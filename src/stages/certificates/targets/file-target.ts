@@ -41,7 +41,7 @@ export async function openFileCertificateTarget(
     const line = command.argv.join(' ');
     throw new CertificateTargetError(
       `${line} failed on ${hostShell.host.name}: ${summarizeCommandOutput(result)}`,
-      `fix the error on that machine, then test by hand: ${line}`,
+      `fix the error on that machine, then test the fix by running: ${line}`,
     );
   };
   const test = settings.test as Argv | undefined;

@@ -60,7 +60,7 @@ export async function openProxyManagerTarget(
     }
     if (guestShell === undefined || settings.container === undefined)
       throw new CertificateTargetError(
-        'nginx cannot be reloaded through the API: only 404 hosts use the certificate, and saving one would remove it',
+        'nginx cannot be reloaded through the API: the certificate is used only by 404 hosts, and saving such a host would remove its certificate',
         'set npm.container to the container that runs nginx',
       );
     await reloadNginxInContainer(guestShell, settings.container);
@@ -140,7 +140,7 @@ export function findProxyManagerCertificate(
   if (one !== undefined && one.provider !== 'other')
     throw new CertificateTargetError(
       `the certificate ${one.name} comes from ${one.provider}, and Nginx Proxy Manager renews it itself`,
-      'remove it from the configuration, or select a different certificate for its proxy hosts',
+      'remove the certificate from the proxroll configuration, or assign a different certificate to its proxy hosts',
     );
   return one;
 }
@@ -168,7 +168,7 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   if (reloaded.exitCode !== 0)
     throw new CertificateTargetError(
       `nginx failed to reload: ${summarizeCommandOutput(reloaded)}`,
-      `check its log: docker logs ${container}`,
+      `check the container log: docker logs ${container}`,
     );
 }
 

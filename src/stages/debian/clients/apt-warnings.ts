@@ -31,7 +31,7 @@ const bootProblems: readonly (readonly [pattern: RegExp, problem: string, fix: s
   [
     /^WARN: .*(\/dev\/disk\/by-uuid\/|\bESP\b)|^mount of .* failed - skipping|^E: .*\bbootctl\b/,
     'an EFI partition was not updated',
-    'proxmox-boot-tool status, then proxmox-boot-tool refresh',
+    'check proxmox-boot-tool status, then run proxmox-boot-tool refresh',
   ],
   [
     /^(update-initramfs: failed|mkinitramfs failure|dracut(\[\w\]|-install): (ERROR|FAILED)|E: \/(usr\/share|etc)\/initramfs-tools\/|W: missing \/lib\/modules\/|depmod: (ERROR|FATAL))/,
@@ -40,8 +40,8 @@ const bootProblems: readonly (readonly [pattern: RegExp, problem: string, fix: s
   ],
   [
     /was skipped since the( kernel headers|$)|^Error! (Bad return status for module build|Your kernel headers for kernel)/,
-    'DKMS did not build its modules',
-    'install the headers of that kernel, then check dkms status',
+    'DKMS did not build the kernel modules',
+    'install the headers for the new kernel, then check dkms status',
   ],
 ];
 

@@ -197,7 +197,7 @@ async function assertPackagesAsPlanned(node: string, set: PackageSet, context: R
   if (added === 'none' && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery)))
     return warn(`someone else has already applied some of the planned updates: ${gone}`);
   if (context.runtime.config.moved_packages === 'go-on' || (waitedForWindow === true && approved === undefined))
-    return warn(`its updates differ from the plan; added: ${added}; no longer pending: ${gone}`);
+    return warn(`the available updates differ from the plan; added: ${added}; no longer pending: ${gone}`);
   throw new PauseError('plan.moved', {
     what: `the pending updates on ${node} have changed since the plan was made`,
     seen: `added: ${added}; no longer pending: ${gone}`,

@@ -37,7 +37,7 @@ const refusals: readonly (readonly [name: string, why: string])[] = [
   ],
   ['step-wrong-password', 'failed to decrypt JWE: invalid password'],
   ['step-no-provisioner', 'the CA has no provisioner named nobody'],
-  ['step-not-bootstrapped', 'step ca bootstrap has not been run for the CA user'],
+  ['step-not-bootstrapped', 'the CA user has not run "step ca bootstrap" yet'],
   [
     'step-ca-down',
     'client GET https://127.0.0.1:18443/provisioners?limit=100 failed: dial tcp 127.0.0.1:18443: connect: connection refused',

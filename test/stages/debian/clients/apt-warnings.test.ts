@@ -27,9 +27,9 @@ const warnings = [
   ["cryptsetup: ERROR: Couldn't resolve device rpool/ROOT/pve-1", undefined],
   [
     'Automatic installation of modules for kernel 6.17.4-2-pve was skipped since the kernel headers for this kernel do not seem to be installed.',
-    'DKMS did not build its modules',
+    'DKMS did not build the kernel modules',
   ],
-  ['Module build for kernel 6.17.4-2-pve was skipped since the', 'DKMS did not build its modules'],
+  ['Module build for kernel 6.17.4-2-pve was skipped since the', 'DKMS did not build the kernel modules'],
 ] as const;
 
 test('finds each warning once among routine output', () => {
