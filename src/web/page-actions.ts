@@ -83,5 +83,8 @@ export function parseWebUiActionResult(line: string): WebUiActionResult {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  return { refused: 'the root helper of the web page did not respond', next: 'check its log: journalctl -u "proxroll-page*"' };
+  return {
+    refused: 'the privileged helper service of the web interface did not respond',
+    next: 'check its log: journalctl -u "proxroll-page*"',
+  };
 }

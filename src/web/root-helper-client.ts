@@ -57,7 +57,9 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       planRequest = 'refused' in result ? { ...current, failed: result } : undefined;
     });
     const nextStep =
-      request.wish.wish === 'look' ? 'The plan will be ready in about a minute' : 'The run starts if the plan has not changed';
+      request.wish.wish === 'look'
+        ? 'The plan will be ready in about a minute'
+        : 'The run will start unless the plan has changed in the meantime';
     return { said: `Checking for updates. ${nextStep}` };
   };
 

@@ -24,7 +24,7 @@ export function getDeviceSshHost(controller: string, device: NetworkDevice, { co
 
 /** Returns the advice for a device that must be restarted by hand because no SSH login is configured. */
 export function formatDevicePowerCycleHint(controller: string): string {
-  return `power-cycle it, or let proxroll restart it over SSH (machines.${controller}.ssh)`;
+  return `power-cycle the device, or let proxroll restart it over SSH (machines.${controller}.ssh)`;
 }
 
 /** Returns the boot time in seconds since the epoch. */

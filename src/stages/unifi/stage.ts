@@ -84,8 +84,8 @@ async function getDeviceSkipReason(
     return { why: 'the controller has no device with this MAC address', lift: 'list the available devices: proxroll devices' };
   if (device.kind === 'power outlet')
     return {
-      why: 'it is a power outlet, so a restart could cut power to other devices',
-      lift: 'restart it by hand, or remove it from the configuration',
+      why: 'the device has power outlets, so a restart could cut power to other devices',
+      lift: 'restart the device by hand, or remove it from the configuration',
     };
   if (device.condition.is === 'away') {
     const blocker = await findSshRestartBlocker(controller, device, device.condition.what, runtime);
@@ -95,7 +95,7 @@ async function getDeviceSkipReason(
   else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
       ? {
-          why: `firmware ${device.newer} is available, but proxroll does not update consoles`,
+          why: `firmware ${device.newer} is available, but proxroll does not update the firmware of UniFi consoles`,
           lift: "install it in the console's settings",
         }
       : noUpdatesSkipReason;
@@ -120,7 +120,7 @@ async function findSshRestartBlocker(
   const started = await readDeviceBootTimeS(host, runtime);
   return started.known
     ? undefined
-    : { why: `${why}, and the SSH login failed: ${started.why}`, lift: 'power-cycle it, or remove it from the configuration' };
+    : { why: `${why}, and the SSH login failed: ${started.why}`, lift: 'power-cycle the device, or remove it from the configuration' };
 }
 
 /** proxroll never installs a console's firmware, because that also updates every application running on it. */

@@ -56,7 +56,7 @@ export function createPveAccessApi(http: Http, ticket: string, clientAddress: st
     if (status === 401) throw new TicketRejectedError();
     if (status !== 200) throw new PveApiUnavailableError(`the Proxmox VE API answered with status ${status}`);
     const parsed = schema.safeParse(parseJson(body));
-    if (!parsed.success) throw new PveApiUnavailableError('the Proxmox VE API answered in an unknown format');
+    if (!parsed.success) throw new PveApiUnavailableError('the Proxmox VE API returned a response in an unexpected format');
     return parsed.data.data;
   }
 

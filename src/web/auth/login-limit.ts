@@ -10,7 +10,7 @@ export function createLoginConcurrencyLimiter(): LoginConcurrencyLimiter {
   const pending: string[] = [];
   return async (clientAddress, verify) => {
     if (pending.length >= maxConcurrent || pending.filter((address) => address === clientAddress).length >= maxConcurrentPerAddress)
-      return { kind: 'silent', why: 'too many logins are being checked' };
+      return { kind: 'silent', why: 'too many logins are being verified at the same time' };
     pending.push(clientAddress);
     try {
       return await verify();

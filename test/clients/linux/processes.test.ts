@@ -64,7 +64,7 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
   assert.deepEqual(
     found.map(({ severity, what, seen }) => [severity, what, seen]),
     [
-      ['info', '1 VM on pve2 runs an older QEMU than is installed', 'vm 101; migrate a VM to use the new version'],
+      ['info', '1 VM on pve2 runs an older QEMU version than the one installed', 'vm 101; migrate a VM to use the new version'],
       [
         'info',
         '2 processes on pve2 run from binaries that an upgrade has replaced',

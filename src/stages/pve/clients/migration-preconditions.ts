@@ -121,7 +121,7 @@ function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<s
           case 'unavailable_storages':
             return [`storage ${names.join(', ')} is not available there`];
           case 'unavailable-resources':
-            return [`it has no device for the resource mapping of ${names.join(', ')}`];
+            return [`the node has no device for the resource mapping of ${names.join(', ')}`];
           case 'blocking-ha-resources':
             return [`HA rules forbid this target because of ${names.join(', ')}`];
           default:

@@ -47,7 +47,7 @@ export function findUnsettledHaState(node: string, cluster: ClusterState): Unset
   return findFailedHaServices(cluster) ?? findMovingServices(ha, node) ?? findStoppedHaGuests(ha, cluster);
 }
 
-const checkStatusAdvice = 'check ha-manager status, then: proxroll resume';
+const checkStatusAdvice = 'check the output of ha-manager status, then: proxroll resume';
 
 /** Finds HA services in the `error` state. They failed during this run, because a run cannot start while any service is in that state. */
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
@@ -58,7 +58,7 @@ export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | 
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
-    next: `${unlock ?? 'find the cause in the task list, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
+    next: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
   };

@@ -89,7 +89,7 @@ export function listNodeOsds(cluster: ClusterState, name: string): readonly numb
  */
 export function getHostFacts(cluster: ClusterState, name: string): HostFacts {
   const node = cluster.nodes.find((candidate) => candidate.name === name);
-  if (node === undefined || !node.host.answered) throw new Error(`${name} did not answer and cannot be planned`);
+  if (node === undefined || !node.host.answered) throw new Error(`${name} did not respond, so no plan can be made for it`);
   return node.host.facts;
 }
 

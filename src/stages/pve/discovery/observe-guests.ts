@@ -154,7 +154,10 @@ function buildGuestFacts(
         node,
         name: row?.name ?? '',
         status: parseGuestStatus(row?.status),
-        memoryBytes: row?.maxMemoryBytes === undefined ? unknownValue('its node has not reported it') : knownValue(row.maxMemoryBytes),
+        memoryBytes:
+          row?.maxMemoryBytes === undefined
+            ? unknownValue('the node has not reported the memory size of this guest')
+            : knownValue(row.maxMemoryBytes),
         ...(row?.usedBytes === undefined ? {} : { usedBytes: row.usedBytes }),
         template: row?.template ?? false,
         tags: row?.tags ?? [],
@@ -167,7 +170,11 @@ function buildGuestFacts(
         ...(row?.pool === undefined ? {} : { pool: row.pool }),
         ...(replicated?.has(vmid) === false
           ? {}
-          : { replicas: unknownValue(clusterConfig.known ? 'its node has not been queried yet' : clusterConfig.why) }),
+          : {
+              replicas: unknownValue(
+                clusterConfig.known ? 'the replication status has not been read from the node yet' : clusterConfig.why,
+              ),
+            }),
         ...(service === undefined || service.requested === 'ignored'
           ? {}
           : { ha: { requested: service.requested, crmState: service.state } }),

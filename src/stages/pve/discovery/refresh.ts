@@ -33,7 +33,7 @@ export interface RefreshedClusterState extends ClusterWithGuests {
  */
 export async function refreshClusterState(context: RunContext): Promise<RefreshedClusterState> {
   const view = await observeGuests(getLocalShell(context), context.runtime.ports.clock.now());
-  if (!view.guests.known) throw new UnreadableStateError(`cannot read where the guests are: ${view.guests.why}`);
+  if (!view.guests.known) throw new UnreadableStateError(`cannot determine which node each guest is on: ${view.guests.why}`);
   if (!view.ha.known) throw new UnreadableStateError(`cannot read the HA resources: ${view.ha.why}`);
   const previous = context.getClusterState();
   const rows = new Map(view.nodes.known ? view.nodes.value.map((row) => [row.name, row]) : []);

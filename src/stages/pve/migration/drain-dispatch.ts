@@ -98,7 +98,7 @@ export async function tryEvacuateGuest(
   if (method === 'block')
     throw new PauseError('drain.refused', {
       what: `${title} prevents ${guest.node} from being drained`,
-      seen: 'its guest policy is "block"',
+      seen: 'the policy for this guest is set to "block"',
       next: (retry) => `migrate ${title} manually or change its policy, then: ${retry}`,
     });
   if (await mustWaitForWork(guest, cluster, drain)) return false;

@@ -138,7 +138,7 @@ export function assertNoGuestAbandonedByHa({ guests, snapshot: cluster }: Cluste
   const why = findFailedHaServices(cluster);
   if (lost === undefined || why === undefined) return;
   throw new PauseError('guest.lost', {
-    what: `${formatGuestTitle(lost)} is not running, and the HA manager has given up on it`,
+    what: `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`,
     seen: why.seen,
     next: why.next,
   });

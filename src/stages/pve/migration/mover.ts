@@ -175,8 +175,10 @@ const stuckWarningDelayMs = 5 * 60_000;
 function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
   if (stuckMs < stuckWarningDelayMs) return undefined;
   const what = `no progress for ${formatDuration(stuckMs)}: ${seen}`;
-  const waits = Number.isFinite(leftMs) ? `pauses if this lasts another ${formatDuration(leftMs)}` : 'waits until this clears';
-  return { type: 'warned', subject: node, what, next: `check the cause; the run ${waits}` };
+  const waits = Number.isFinite(leftMs)
+    ? `will pause if the error persists for another ${formatDuration(leftMs)}`
+    : 'will wait until the error clears';
+  return { type: 'warned', subject: node, what, next: `investigate the error; the run ${waits}` };
 }
 
 async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {

@@ -178,7 +178,7 @@ async function locateGuest(
   if (node === move.from && (asBefore || stoppedLate))
     return { kind: 'stayed', why: why ?? "the command succeeded, but the guest's state did not change" };
   if (node !== move.to && move.how === 'start' && current.status.kind === 'stopped')
-    return { kind: 'stayed', why: `someone moved it to ${node} before it started`, stoppedOn: node };
+    return { kind: 'stayed', why: `someone migrated the guest to ${node} before it could be started`, stoppedOn: node };
   if (node !== move.to && asBefore) return { kind: 'arrived', on: node };
   // `pct migrate` starts the container as its last action. If the command failed before that, proxroll starts the container itself.
   if (node === move.to && move.how === 'restart-migration' && current.status.kind === 'stopped' && current.lock === undefined)
@@ -189,7 +189,7 @@ async function locateGuest(
   const boot = await readNodeBootState(node, context);
   const isDown = current.lock === undefined && current.status.kind === 'stopped';
   if (isDown && !boot.startsGuests && hasBootedSince(move.startedAtMs, boot, context))
-    return { kind: 'stayed', why: `it is stopped because ${node} went down`, stoppedOn: node };
+    return { kind: 'stayed', why: `the guest is stopped because ${node} went down`, stoppedOn: node };
   if (current.lock === undefined && (boot.isRecent || boot.startsGuests))
     throw new UnreadableStateError(`${move.title} is not running, but ${node} has just booted and may still start it`);
   const unlock =

@@ -89,7 +89,7 @@ export async function recordGuestsStoppingWithNode(node: string, observed: Clust
 
 export function formatRemainingGuests(node: string, remaining: readonly GuestFacts[]): string {
   return remaining.length === 0
-    ? `the last guests are leaving ${node}`
+    ? `waiting for the last guests to migrate off ${node}`
     : `still on ${node}: ${remaining.map((guest) => (guest.lock === undefined ? formatGuestTitle(guest) : `${formatGuestTitle(guest)}, locked (${guest.lock})`)).join(', ')}`;
 }
 

@@ -114,6 +114,6 @@ export async function assertGuestsStartOnPatchedNode(
   throw new PauseError('guest.lost', {
     what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${next} would get the same packages`,
     seen: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
-    next: `find the cause before ${next} is patched${await formatGuestLogHint(first.vmid, context)}; then: proxroll resume (which also works if ${they} still stopped)`,
+    next: `find the cause before ${next} is patched${await formatGuestLogHint(first.vmid, context)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
   });
 }

@@ -56,7 +56,10 @@ export function listMigrationObjections(
     byNode: Object.fromEntries(
       others.flatMap((node) => {
         const reported = preconditions.against[node] ?? [];
-        const missing = reported.length === 0 && preconditions.allowed?.includes(node) === false ? ['it is not an allowed target'] : [];
+        const missing =
+          reported.length === 0 && preconditions.allowed?.includes(node) === false
+            ? ['Proxmox VE does not allow this node as a migration target']
+            : [];
         return reported.length + missing.length === 0 ? [] : [[node, [...reported, ...missing]] as const];
       }),
     ),
@@ -75,7 +78,7 @@ function listDeviceObjections(
   const blocking = localResources.filter(
     (key) => isLiveMigration(method, guest) || !(mapped.includes(key) || /^(amd-sev|intel-tdx|clipboard)/.test(key)),
   );
-  return blocking.length === 0 ? [] : [`it uses ${blocking.join(', ')} of its node`];
+  return blocking.length === 0 ? [] : [`it uses local resources of its node (${blocking.join(', ')})`];
 }
 
 function listDiskObjections(

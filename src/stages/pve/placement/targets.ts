@@ -237,7 +237,7 @@ function sumCommittedMemory(guests: readonly GuestFacts[]): ReadonlyMap<string, 
     if (!needsEvacuation(guest) || !sum.known) continue;
     const bytes = getRequiredMemoryBytes(guest);
     if (bytes.known) committed.set(guest.node, knownValue(sum.value + bytes.value));
-    else committed.set(guest.node, unknownValue(`the memory of ${formatGuestTitle(guest)} there is unknown (${bytes.why})`));
+    else committed.set(guest.node, unknownValue(`the memory size of ${formatGuestTitle(guest)} on that node is unknown (${bytes.why})`));
   }
   committedMemoryCache.set(guests, committed);
   return committed;
@@ -260,7 +260,7 @@ function getCapacitySortKey(target: MigrationTarget): number {
 function listMemoryObstacles(guest: GuestFacts, capacity: QueryResult<number>): readonly string[] {
   if (!capacity.known) return [`its free memory is unknown (${capacity.why})`];
   const required = getRequiredMemoryBytes(guest);
-  if (!required.known) return [`the guest's memory is unknown (${required.why})`];
+  if (!required.known) return [`the guest's memory size is unknown (${required.why})`];
   const missing = required.value - capacity.value;
   return missing > 0
     ? [
@@ -281,6 +281,6 @@ function formatRefusals(
   guest: GuestFacts,
   obstaclesByNode: readonly { readonly node: string; readonly why: readonly string[] }[],
 ): readonly string[] {
-  if (!guest.memoryBytes.known) return [`the guest's memory is unknown (${guest.memoryBytes.why})`];
+  if (!guest.memoryBytes.known) return [`the guest's memory size is unknown (${guest.memoryBytes.why})`];
   return obstaclesByNode.length === 0 ? ['there is no other node'] : obstaclesByNode.map(({ node, why }) => `${node}: ${why.join('; ')}`);
 }

@@ -20,7 +20,7 @@ const cutsNetwork = /^(openvswitch-switch|ifupdown2|frr)$/;
 /** Returns why guests must be stopped while these packages are installed, or `undefined` if they can keep running. */
 export function findEarlyShutdownReason({ changes }: PackageSet): string | undefined {
   const names = changes.filter(({ from, name }) => from !== undefined && cutsNetwork.test(stripArchitecture(name))).map(({ name }) => name);
-  return names.length === 0 ? undefined : `upgrading ${names.join(' and ')} cuts the network of guests`;
+  return names.length === 0 ? undefined : `upgrading ${names.join(' and ')} interrupts the network connections of guests`;
 }
 
 /**

@@ -197,10 +197,10 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
   );
   if (remaining.length > 0) return 'guests are running on it again';
   if (!isShutdownPending && listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
-    return 'guests use its storage again';
+    return 'guests are using storage on this node again';
   const { uptimeS, services } = getHostFacts(cluster, name);
   const starts = !uptimeS.known || !services.known || isAutostartingGuests(uptimeS.value, services.value);
-  return starts ? 'it has rebooted since and may start guests' : undefined;
+  return starts ? 'the node has rebooted since it was drained and may start its guests again' : undefined;
 }
 
 function planDrainSteps(name: string, cluster: ClusterState, why: string): readonly Step[] {

@@ -64,16 +64,16 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   const { hasKexec, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers, quickBoots } = fastRestarts;
   if (!hasKexec.known) return hasKexec.why;
   if (!hasKexec.value) return `kexec-tools is not installed (on ${name}: apt install kexec-tools)`;
-  if (quickBoots === 'not yet') return 'a node must first come back healthy from a normal reboot';
+  if (quickBoots === 'not yet') return 'quick boots are only used after the node has completed one normal reboot successfully';
   if (quickBoots === 'lost')
-    return `it did not come back healthy from its last quick boot (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
+    return `the node was not healthy after its last quick boot (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
   for (const result of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
     if (result?.known === false) return result.why;
   if (isLockedDown.known && isLockedDown.value) return 'Secure Boot does not allow kexec';
-  if (isKexecOff.known && isKexecOff.value) return 'kexec is switched off (kernel.kexec_load_disabled)';
+  if (isKexecOff.known && isKexecOff.value) return 'kexec is disabled (kernel.kexec_load_disabled)';
   if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be switched off';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
-    return 'it boots with GRUB from EFI partitions that each have their own menu';
+    return 'the node boots with GRUB from EFI partitions that each have their own boot menu';
   const changed =
     changedSinceBoot?.known === true
       ? changedSinceBoot.value.filter((packageName) => !isUpdateActiveWithoutReboot(packageName, facts))
@@ -86,7 +86,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   if (driver !== undefined) return `devices that use the ${driver} driver need a hardware reset`;
   // A reboot that no package requires may be meant to activate new firmware.
   if (predictRebootReasons(facts, pendingPackages).length === 0)
-    return 'no package requires this reboot, so it may be intended to activate new firmware';
+    return 'no package requires this reboot, so it may be meant to activate new firmware, which needs a normal boot';
   return findPassthroughBlocker(name, cluster);
 }
 

@@ -85,7 +85,13 @@ function explainWhyGuestStays(
   if (!needsEvacuation(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
   if (!hasTurn) {
     const left = plan.left.find(({ subject }) => subject === guest.node);
-    return [{ subject: title, why: `it stays, because ${guest.node} is skipped: ${left?.why ?? 'it is not planned'}`, lift: '' }];
+    return [
+      {
+        subject: title,
+        why: `the guest is not migrated, because ${guest.node} is skipped: ${left?.why ?? 'the node is not part of the plan'}`,
+        lift: '',
+      },
+    ];
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (!evacuationNeedsTargetNode(method))

@@ -174,7 +174,7 @@ export function listGuestsNotAsPlanned(
   for (const [vmid, { title, planned }] of getPlannedLocations(state, returnGuests)) {
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      if (planned !== undefined) found.push({ vmid, title, planned, why: 'someone removed it during the run' });
+      if (planned !== undefined) found.push({ vmid, title, planned, why: 'the guest was deleted during the run' });
       continue;
     }
     const where = { vmid, title, on: guest.node, ...(stopped.has(vmid) ? { stopped: true as const } : {}) };
@@ -220,19 +220,23 @@ function explainWrongNode(
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return stays;
   if (guest.ha !== undefined) return 'it is stopped on that node; check ha-manager status';
-  if (stopped.has(guest.vmid)) return 'someone else stopped it there, or it stopped by itself';
+  if (stopped.has(guest.vmid)) return 'the guest was stopped on that node by someone else, or shut itself down';
   const last = guests.filter(({ vmid }) => vmid === guest.vmid).at(-1);
   if (last === undefined) return 'someone else moved it';
   if (last.end === 'stayed' && last.from === guest.node) return `it failed to migrate to ${last.to}`;
   if (last.to !== guest.node) return 'someone else moved it';
-  return returnGuests ? 'it did not return to its home node' : `${planned} could not take it at the time of the move`;
+  return returnGuests
+    ? 'the guest was not moved back to its original node'
+    : `${planned} could not accept the guest when it had to be migrated`;
 }
 
 function explainStoppedGuest(guest: GuestFacts, { loans, warnings }: GuestHistory): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return `it is not running: ${stays}`;
   const isChangedByRun = loans.some((change) => 'vmid' in change && change.vmid === guest.vmid);
-  return isChangedByRun ? 'it has not been started again yet' : 'it is not running: someone stopped it, or it stopped by itself';
+  return isChangedByRun
+    ? 'the guest has not been started again yet'
+    : 'the guest is not running: it was stopped by someone else, or shut itself down';
 }
 
 function findReportedStayReason(guest: GuestFacts, warnings: GuestHistory['warnings']): string | undefined {

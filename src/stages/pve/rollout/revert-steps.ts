@@ -55,7 +55,7 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
       id: buildRevertStepId(node, 'return'),
       kind: 'return',
       node,
-      why: 'a guest is still being moved off it',
+      why: 'a guest is still being moved off the node',
     }));
   return [...returns, ...followed];
 }

@@ -60,7 +60,7 @@ export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly 
       id: buildNodeStepId(node, 'fetch'),
       kind: 'fetch',
       node,
-      why: `${pluralize(set.changes.length, 'package')}, before any node is changed`,
+      why: `${pluralize(set.changes.length, 'package')}, downloaded before any node is patched`,
       ...(set.chosen === undefined ? {} : { chosen: set.chosen }),
     }));
 }

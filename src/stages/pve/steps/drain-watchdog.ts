@@ -93,7 +93,7 @@ function formatStallAdvice(remaining: readonly GuestFacts[]): string {
   if (locked !== undefined)
     return `check whether a task is using ${formatGuestTitle(locked)}; if not, unlock it on ${locked.node}: ${formatUnlockCommand(locked)}`;
   const haGuests = remaining.filter((guest) => guest.ha !== undefined);
-  if (remaining.length > 0 && haGuests.length === 0) return 'check these guests on their node';
+  if (remaining.length > 0 && haGuests.length === 0) return 'check the status and task logs of these guests in Proxmox VE';
   const container = haGuests.find(({ kind }) => kind === 'lxc');
   // The HA manager shuts a container down to move it and never kills it (`migrate` in PVE::HA::Resources::PVECT). We suggest `lxc-stop`,
   // because `pct stop` would tell the manager to keep the container stopped.

@@ -278,6 +278,6 @@ async function warnAboutPendingPause(waitedFor: string, drain: DrainStepState): 
   if (drain.pause === undefined || drain.hasWarnedOfPause) return;
   drain.hasWarnedOfPause = true;
   const { what, next } = drain.pause.reason;
-  const warning = `${what}; the run pauses after it has finished with ${waitedFor}`;
+  const warning = `${what}; the run will pause once it has finished handling ${waitedFor}`;
   await drain.context.record({ type: 'warned', subject: drain.step.node, what: warning, next });
 }

@@ -81,7 +81,7 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   onTimeout: pauseOnTimeout(
     'maintenance.deadline',
     (node) => `the HA manager has not taken ${node} out of maintenance`,
-    'check ha-manager status, then: proxroll resume',
+    'check the output of ha-manager status, then: proxroll resume',
   ),
 };
 

@@ -26,7 +26,7 @@ export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = 
     const change = findKernelTrial(node, context);
     if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
-      return { yes: true, detail: `${trial.kernel} for one boot, with ${trial.before} as the fallback` };
+      return { yes: true, detail: `${trial.kernel} selected for the next boot only, with ${trial.before} as the fallback` };
     return { yes: false, seen: `the boot loader of ${node} is not set to boot kernel ${trial.kernel} once`, again: true };
   },
   onTimeout: ({ node, trial }, seen) => ({
@@ -101,7 +101,7 @@ async function beginTrial(node: string, trial: KernelTrial, bootId: string, cont
       throw new PauseError('trial.failed', {
         what: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
         seen: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
-        next: `on ${node}: proxmox-boot-tool kernel unpin, or set new_kernel: boot; then: proxroll resume`,
+        next: `on ${node}: proxmox-boot-tool kernel unpin, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
       });
     await context.record({ type: 'loan.taken', loan: { kind: 'kernel-trial', node, bootId, ...trial } });
   }

@@ -44,7 +44,7 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
     for (const peer of peers) if (!(await hasGuardTimer(peer, context))) missing.push(peer);
     return missing.length === 0
       ? { yes: true, detail: peers.join(', ') }
-      : { yes: false, seen: `the alert timer is missing on ${missing.join(', ')}`, again: true };
+      : { yes: false, seen: `the reboot alert timer is missing on ${missing.join(', ')}`, again: true };
   },
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
@@ -72,7 +72,7 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
     return Promise.resolve(
       left.length === 0
         ? { yes: true }
-        : { yes: false, seen: `the alert timer is still set on ${left.map((change) => change.node).join(', ')}`, again: true },
+        : { yes: false, seen: `the reboot alert timer is still active on ${left.map((change) => change.node).join(', ')}`, again: true },
     );
   },
   pollMs: 2000,

@@ -290,7 +290,7 @@ async function assertNodeEmpty(
     throw new PauseError('reboot.unsafe', {
       what: `cannot reboot ${node}: guests are running on it`,
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
-      next: `find out who started them on ${node}, then: proxroll resume`,
+      next: `find out who started these guests on ${node}, then: proxroll resume`,
     });
   await recordGuestsStoppingWithNode(node, { guests, snapshot: cluster }, context);
 }

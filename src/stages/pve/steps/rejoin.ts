@@ -87,7 +87,7 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
     return answer;
   }
   for (const storage of clusterView.unreachableStorages) {
-    const next = `if its server should be online, check: pvesm status --storage ${storage}`;
+    const next = `if the storage server should be online, check it with: pvesm status --storage ${storage}`;
     await context.record({
       type: 'warned',
       subject: step.node,
@@ -98,7 +98,10 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
   if (nodeView.errors.length === 0) return { yes: true };
   const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
   if (kernelErrors.length === 0)
-    return { yes: true, detail: `kernel errors that you already accepted: ${formatFirstErrors(nodeView.errors)}` };
+    return {
+      yes: true,
+      detail: `the only new kernel errors are ones that you have already accepted: ${formatFirstErrors(nodeView.errors)}`,
+    };
   const evidence = formatNewKernelErrors(step.node, kernelErrors);
   if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: evidence };
   // The run pauses at once, because waiting does not make kernel errors go away.
@@ -234,7 +237,7 @@ function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckR
   throw new PauseError('guest.lost', {
     what: `${node} is back, but ${titles} ${does} not running`,
     seen: `${node} has finished starting its guests at boot, but did not start ${it}`,
-    next: `check the task log of ${node} and start ${it}, then: proxroll resume (which also works if you leave ${it} stopped)`,
+    next: `check the task log of ${node} and start ${it}, then: proxroll resume (you can resume even if you leave ${it} stopped)`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
 }

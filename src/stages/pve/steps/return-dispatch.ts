@@ -176,7 +176,9 @@ async function listGuestsStillAway(
       !hasFailedBefore || !(await isGuestUp(guest, context)) || (await checkGuestRestartedSinceShutdown(change, guest, askedAtMs, context));
     if (needsOperation) away.push({ guest, loan: findGuestTemporaryChange(vmid, context) ?? change });
     else if (askedAtMs !== undefined) await giveUpOnShutdown(change, guest, askedAtMs, mover);
-    else record.strandedReason = 'it was already shut down once for a failed move back; not retrying, to avoid more downtime';
+    else
+      record.strandedReason =
+        'the guest was already shut down once for a failed attempt to move it back; not retrying, to avoid more downtime';
   }
   return away;
 }
@@ -194,7 +196,7 @@ async function giveUpOnShutdown(
   const moved = change.kind === 'guest-stopped' && node !== change.home ? { on: node } : {};
   if (mayInvolveGuestShutdown(change) && change.askedAtMs === undefined)
     await context.record({ type: 'loan.taken', loan: { ...change, ...moved, askedAtMs } });
-  records.get(change.vmid).strandedReason = 'it is still running after a shutdown request';
+  records.get(change.vmid).strandedReason = 'the guest is still running although it was asked to shut down';
 }
 
 /**
@@ -210,7 +212,7 @@ function checkHaSettleTimeout(unsettled: UnsettledHaState | undefined, mover: Re
   mover.haProgress = updateHaSettleProgress(unsettled, mover.haProgress, now);
   if (!unsettled.isPermanent && now - mover.haProgress.sinceMs < minutesToMs(maintenance + guest)) return undefined;
   return new PauseError('maintenance.deadline', {
-    what: `HA services have not settled since ${mover.step.node} left maintenance`,
+    what: `HA services have not reached a stable state since ${mover.step.node} left maintenance`,
     seen: unsettled.seen,
     next: unsettled.next,
   });
@@ -262,7 +264,7 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
   const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
   const obstacles = [
-    ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['its guest policy does not allow migration']),
+    ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['the policy for this guest does not allow migration']),
     ...findMigrationObstacles(guest, home, cluster, options),
     ...listReasonsGuestNoLongerFitsHome(guest, home, cluster, context),
     ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),

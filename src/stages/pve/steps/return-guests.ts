@@ -63,7 +63,8 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     // A requested pause is deferred until the guests are back.
     const result = await moveGuests(mover, strategy, deadlineMs);
     for (const change of listGuestChangesToRevert(step, context)) {
-      const why = mover.records.get(change.vmid).strandedReason ?? (result.done ? 'it did not return to its home node' : result.seen);
+      const why =
+        mover.records.get(change.vmid).strandedReason ?? (result.done ? 'the guest was not moved back to its original node' : result.seen);
       await warnAboutStrandedGuest(change, why, mover.away.find(({ guest }) => guest.vmid === change.vmid)?.guest.lock, context);
     }
     await assertGuestsStartOnPatchedNode(step, findNextNode(step, context), mover.records.list(), context);
@@ -98,7 +99,7 @@ function buildTimeoutReason({ node }: ReturnGuestsStep, seen: string): PauseReas
   return {
     what: `timed out while returning guests to ${node}`,
     seen,
-    next: 'proxroll status lists the guests that are still away; to try again: proxroll resume',
+    next: 'proxroll status lists the guests that have not been moved back; to try again: proxroll resume',
   };
 }
 
@@ -145,9 +146,9 @@ async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: F
   if (next !== 'lost') return;
   if (findOnlineFallbackNode(vmid, from, context.getClusterState(), context) === undefined)
     throw new PauseError('guest.lost', {
-      what: `${title} was stopped while moving back to its home node and now fails to start`,
+      what: `${title} was stopped while moving back to its original node and now fails to start`,
       seen: `${from}: ${why}`,
       next: `start it manually on ${from}, then: proxroll resume`,
     });
-  record.homeStartFailure = `it failed to start there: ${why}`;
+  record.homeStartFailure = `the guest failed to start on its original node: ${why}`;
 }

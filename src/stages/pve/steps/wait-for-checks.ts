@@ -79,7 +79,7 @@ export async function waitForChecksToPass(
     if (context.stop.aborted && cluster !== undefined) throw buildStoppedPause(waitedFor);
     if (!warnedTimeouts.has(timeoutMs) && cluster !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
       warnedTimeouts.add(timeoutMs);
-      const what = `waiting up to ${formatDuration(timeoutMs)} for this to clear: ${waitedFor}`;
+      const what = `waiting up to ${formatDuration(timeoutMs)} for this problem to clear: ${waitedFor}`;
       await context.record({ type: 'warned', subject, what, next });
     }
     const nextMs = clock.elapsed() + getPollIntervalMs(clock.elapsed() - sinceMs, minPollIntervalMs, maxPollIntervalMs);
@@ -108,15 +108,15 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
 /** Throws if the administrator has asked the run to pause or stop. */
 async function honourControlRequest(waitedFor: string, context: RunContext): Promise<void> {
   const request = await context.readControlRequest();
-  if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for this to clear: ${waitedFor}`);
-  if (request === 'pause') throw createRequestedPause(`the run was waiting for this to clear: ${waitedFor}`);
+  if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for this problem to clear: ${waitedFor}`);
+  if (request === 'pause') throw createRequestedPause(`the run was waiting for this problem to clear: ${waitedFor}`);
 }
 
 /** Builds the `PauseError` for the case that proxroll is stopped while it waits for the checks to pass. */
 function buildStoppedPause(waitedFor: string): PauseError {
   return new PauseError('asked', {
     what: 'the run was asked to stop',
-    seen: `the run was waiting for this to clear: ${waitedFor}`,
+    seen: `the run was waiting for this problem to clear: ${waitedFor}`,
     next: 'continue with: proxroll resume',
   });
 }
@@ -259,8 +259,12 @@ async function waitForHaToSettle(nodes: readonly string[], context: RunContext):
     if (context.stop.aborted) throw buildStoppedPause(seen);
     last = updateHaSettleProgress(unsettled, last, clock.elapsed());
     if (unsettled.isPermanent || clock.elapsed() - last.sinceMs >= timeoutMs)
-      throw new PauseError('maintenance.deadline', { what: 'HA services have not settled since a node went offline', seen, next });
-    const what = `a node was offline; waiting up to ${formatDuration(timeoutMs)} for HA services to settle: ${seen}`;
+      throw new PauseError('maintenance.deadline', {
+        what: 'HA services have not reached a stable state since a node went offline',
+        seen,
+        next,
+      });
+    const what = `a node was offline; waiting up to ${formatDuration(timeoutMs)} for HA services to reach a stable state: ${seen}`;
     if (!hasWarned) await context.record({ type: 'warned', subject: 'cluster', what, next });
     await waitForPmxcfsChange(files, haRoundMs, context);
   }
@@ -272,7 +276,7 @@ async function readUnsettledHaState(nodes: readonly string[], context: RunContex
     return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    const next = 'check ha-manager status, then: proxroll resume';
+    const next = 'check the output of ha-manager status, then: proxroll resume';
     return { seen: error.message, next, isPermanent: false, services: Number.POSITIVE_INFINITY };
   }
 }

@@ -83,7 +83,7 @@ export class UnifiController {
     const response = await this.#request({ path: '/api/system/reboot', body: {}, effect: 'changes' }, '');
     if (response.status >= 400 && 'key' in this.login)
       throw this.#permanentError(
-        `the console refuses a restart requested with an API key (HTTP ${response.status})`,
+        `the UniFi console does not allow a restart with an API key (HTTP ${response.status})`,
         `use a local account instead: machines.${this.address.name}.login`,
       );
     if (response.status >= 300) throw this.#toError(response);

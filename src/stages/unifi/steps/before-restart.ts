@@ -38,7 +38,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
   onTimeout: pauseOnTimeout(
     'reboot.unsafe',
     (node) => `${node} was not restarted`,
-    'check its status in the controller, then: proxroll run --stage unifi',
+    'check the status of the device in the UniFi controller, then: proxroll run --stage unifi',
   ),
 };
 

@@ -138,7 +138,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     const again = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const laterProblem = findRecoveryProblem(again, before);
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
-      return { yes: false, seen: laterProblem ?? 'the device has reported only once since its restart' };
+      return { yes: false, seen: laterProblem ?? 'the device has checked in with the controller only once since its restart' };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
         what: `${step.node} restarted without installing the new firmware`,
@@ -150,7 +150,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
   onTimeout: pauseOnTimeout(
     'reboot.deadline',
     (node) => `${node} has not come back from its restart`,
-    'check its status lights and cabling',
+    'check the status lights and cabling of the device',
   ),
 };
 
@@ -201,7 +201,7 @@ function findRecoveryProblem(
   before: StateBeforeRestart,
 ): string | undefined {
   if (device.condition.is !== 'up') return device.condition.what;
-  if ((device.seenAtS ?? 0) < (device.startedAtS ?? 0)) return 'the device has not reported since its restart';
+  if ((device.seenAtS ?? 0) < (device.startedAtS ?? 0)) return 'the device has not checked in with the controller since its restart';
   const lost = devices.find(({ mac, condition }) => before.below.includes(mac) && condition.is !== 'up');
   return lost === undefined || lost.condition.is === 'up'
     ? undefined

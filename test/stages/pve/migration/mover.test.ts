@@ -20,8 +20,11 @@ expect: { run: paused }`,
     runProxrollAgent,
   );
   const said = log.filter((line) => /no progress for/.test(line));
-  assert.match(said[0] ?? '', /pve1 has no quorum; next: check the cause; the run pauses if this lasts another 9 min \d+ s$/);
-  assert.match(said[1] ?? '', /pve1 has no quorum; next: check the cause; the run waits until this clears$/);
+  assert.match(
+    said[0] ?? '',
+    /pve1 has no quorum; next: investigate the error; the run will pause if the error persists for another 9 min \d+ s$/,
+  );
+  assert.match(said[1] ?? '', /pve1 has no quorum; next: investigate the error; the run will wait until the error clears$/);
   assert.match(log.at(-1) ?? '', /run paused at pve\/pve1\/drain/);
   assert.ok(log.some((line) => /vm 101 \(web\): runs on pve1/.test(line)));
 });

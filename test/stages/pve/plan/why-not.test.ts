@@ -55,7 +55,7 @@ test('a node that is left out must be told why, and a node with nothing to do ne
   ]);
   assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', lift: '' }]);
   assert.deepEqual(asked('102', some), [
-    { subject: 'vm 102', why: 'it stays, because pve2 is skipped: nothing pending, no reboot due', lift: '' },
+    { subject: 'vm 102', why: 'the guest is not migrated, because pve2 is skipped: nothing pending, no reboot due', lift: '' },
   ]);
 });
 

@@ -51,24 +51,24 @@ const cases: readonly (readonly [
     history({ guests: [guestMove('pve1', 'pve3', 'arrived')] }),
     on('pve3'),
     false,
-    'pve2 could not take it at the time of the move',
+    'pve2 could not accept the guest when it had to be migrated',
   ],
   ['attributes the location of an HA guest to the HA manager', history(), on('pve3', managed), true, 'the HA manager has it there'],
   ['reports a guest that someone else moved', history(), on('pve3'), true, 'someone else moved it'],
-  ['reports a deleted guest', history(), undefined, true, 'someone removed it during the run'],
+  ['reports a deleted guest', history(), undefined, true, 'the guest was deleted during the run'],
   [
     'reports a guest that is stopped on its home node',
     history(),
     on('pve1', { status: knownValue({ kind: 'stopped' }) }),
     true,
-    'it is not running: someone stopped it, or it stopped by itself',
+    'the guest is not running: it was stopped by someone else, or shut itself down',
   ],
   [
     'reports a guest that is stopped on another node',
     history(),
     on('pve3', { status: knownValue({ kind: 'stopped' }) }),
     true,
-    'someone else stopped it there, or it stopped by itself',
+    'the guest was stopped on that node by someone else, or shut itself down',
   ],
   [
     'accepts any node if no moves were planned',
@@ -84,7 +84,7 @@ const cases: readonly (readonly [
     history({ plan: { ...plan, tracks: [] }, guests: [guestMove('pve1', 'pve3', 'arrived')] }),
     on('pve3', { status: knownValue({ kind: 'stopped' }) }),
     false,
-    'it is not running: someone stopped it, or it stopped by itself',
+    'the guest is not running: it was stopped by someone else, or shut itself down',
   ],
 ];
 for (const [description, state, who, returns, why] of cases)

@@ -71,7 +71,7 @@ function describeOutdatedVms(node: string, vms: readonly string[], isStandalone:
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU than is installed`,
+    what: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU version than the one installed`,
     seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'stop and start a VM to use the new version' : 'migrate a VM to use the new version'}`,
     next: '',
   };

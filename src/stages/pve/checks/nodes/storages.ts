@@ -22,9 +22,9 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
         severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
         what: `storage ${row.storage} is not available on ${row.node}`,
-        seen: `${row.node} reports no status for it; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
+        seen: `${row.node} reports no status for this storage; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
         next: isServerStopped
-          ? 'no action needed if it is served by a guest that this run has stopped'
+          ? 'no action is needed if the storage is served by a guest that this run has stopped'
           : `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`,
       };
     });
@@ -49,7 +49,7 @@ export const checkZfs: PreflightCheck = ({ hosts }) =>
         .trim()
         .replace(/\s+/g, (whitespace) => (whitespace.includes('\n') ? ' / ' : whitespace))
         .slice(0, 300),
-      next: `on ${node}: zpool status -v, and follow its advice`,
+      next: `on ${node}: run zpool status -v and follow the advice in its output`,
     };
   });
 

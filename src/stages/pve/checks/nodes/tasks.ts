@@ -85,7 +85,7 @@ export const checkBackupServer: PreflightCheck = (context) =>
         seen: [...seen.slice(0, 3), ...more].join('; '),
         next:
           severity === 'blocker'
-            ? `wait until it is idle; on ${on}: proxmox-backup-manager task list`
+            ? `wait until the backup server is idle; to see its tasks, run on ${on}: proxmox-backup-manager task list`
             : `no action needed; ${node} will not be drained or rebooted`,
         ...(severity === 'blocker' ? { passes: true } : {}),
       };

@@ -96,7 +96,7 @@ export function assessBootOnceSupport({
   if (!loader.known) return loader;
   if (!knowsOneShot.known) return knowsOneShot;
   if (knowsOneShot.value) {
-    if (loader.value.kind === 'grub') return unsupported('its systemd-boot is not managed by proxmox-boot-tool');
+    if (loader.value.kind === 'grub') return unsupported('the node boots with systemd-boot, but proxmox-boot-tool does not manage it');
     if (!ownDefault.known) return ownDefault;
     if (ownDefault.value) return unsupported('a default entry set in the systemd-boot menu or with bootctl overrides any kernel pin');
     if (!installed.known) return installed;
@@ -106,7 +106,9 @@ export function assessBootOnceSupport({
     return knownValue({ can: true, by: 'systemd-boot' });
   }
   if (loader.value.kind === 'managed')
-    return unsupported('it boots with GRUB from EFI partitions that each have their own menu, and any of them may be used');
+    return unsupported(
+      'the node boots with GRUB from EFI partitions that each have their own boot menu, and the firmware may use any of them',
+    );
   if (!grubFolder.known) return grubFolder;
   return assessGrubMount(grubFolder.value);
 }

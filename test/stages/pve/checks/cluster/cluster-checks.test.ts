@@ -709,7 +709,7 @@ testCheck('storages', [
   [
     'a storage that no node sees while the run has a guest stopped, which may serve it, does not stop the turn of its node',
     { snapshot: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
-    ['warning', /storage nfs is not available on pve2/, /if it is served by a guest that this run has stopped/],
+    ['warning', /storage nfs is not available on pve2/, /if the storage is served by a guest that this run has stopped/],
   ],
   [
     'a storage that other nodes see is not served by a guest that the run has stopped',
