@@ -44,7 +44,7 @@
 #   guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the
 #   rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh:
 #   USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.
-#   (mapping to a value in one of several forms)
+#   (mapping to a value in one of several formats)
 #  patch: {}
 
 #   Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`,
@@ -67,7 +67,7 @@
 # reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this
 # cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths`
 # work as they do for guests and nodes. See `docs/machines.md`.
-# (mapping to a value in one of several forms)
+# (mapping to a value in one of several formats)
 #machines: {}
 
 # Whether guests must have a backup (`vzdump`, also to Proxmox Backup Server) before anything is patched.
@@ -98,7 +98,7 @@
 # The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it
 # requires authentication, write `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password:
 # {file: PATH}}`; add `ca_file` if its certificate comes from your own CA.
-# (a value in one of several forms)
+# (a value in one of several formats)
 #prometheus: none
 
 # Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook.
@@ -106,17 +106,17 @@
 # each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run
 # pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE
 # forwards it to its own notification targets. `receivers: {}` turns that off.
-# (mapping to a value in one of several forms)
+# (mapping to a value in one of several formats)
 #receivers: {root: {kind: mail, severity: warning, about: [paused, failed, blocked, finished, not-back], to: [root]}, root-reboots: {kind: mail, severity: info, about: [planned, reboot], to: [root]}}
 
 # Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.
 # (true or false)
 #announce_runs: true
 
-# The base of the links in notifications and alerts: the address at which you open Proxmox VE, such as
+# The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as
 # `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web
 # page (`proxroll page on`) uses the same host name.
-# (a value in one of several forms)
+# (a value in one of several formats)
 #web_address: auto
 
 # What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only versions from a
@@ -211,8 +211,8 @@
 # (one of leave, remove)
 #unattended_upgrades: leave
 
-# For two nodes without a quorum device: let one reboot although the other loses quorum meanwhile (`/etc/pve` is
-# read-only, and no guest can be started). Not possible with HA resources.
+# In a two-node cluster without a quorum device, allow a node to reboot even though the other node loses quorum
+# during that time (`/etc/pve` is read-only, and no guest can be started). Not possible with HA resources.
 # (true or false)
 #accept_quorum_loss: false
 
@@ -279,7 +279,7 @@
 #   (whole number, 0 or more)
 #  boot_free_mib: 200
 
-#   Memory of a node that must stay free when it receives guests, in percent.
+#   The percentage of memory that must stay free on a node when guests migrate to it.
 #   (whole number, 0 to 90)
 #  memory_reserve_percent: 10
 
@@ -287,7 +287,7 @@
 #   (whole number, 1 or more)
 #  copied_disks_gib: 100
 
-#   The maximum age of the last replication of a guest that is moved to its replica, in minutes.
+#   How many minutes old the last replication may be when a guest migrates to the node that holds its replica.
 #   (whole number, 1 or more)
 #  replica_age_minutes: 60
 
@@ -310,7 +310,7 @@
 #   (whole number, 1 to 16)
 #  moves_at_once: 2
 
-#   How many guests are moved to one node at the same time, moves by the HA manager included. `max_workers`
+#   The maximum number of guests that migrate to one node at once, including HA migrations. `max_workers`
 #   applies here too.
 #   (whole number, 1 to 16)
 #  moves_to_one: 2
@@ -330,8 +330,8 @@
 #   (whole number, 1 to 1440)
 #  maintenance: 10
 
-#   Timeout for emptying a node, and for a backup or other task to end when it holds up a node or a timer start,
-#   in minutes.
+#   Timeout for moving all guests off a node; also the longest wait for a backup or other task that delays a
+#   node or a scheduled run, in minutes.
 #   (whole number, 1 to 1440)
 #  drain: 120
 
@@ -369,8 +369,8 @@
 #   (whole number, 1 to 20)
 #  fetch: 3
 
-#   Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back
-#   live.
+#   Attempts to migrate a guest off its node (with a different target each time, if possible), and to
+#   live-migrate it back.
 #   (whole number, 1 to 20)
 #  guest: 2
 
@@ -382,6 +382,6 @@
 #   (whole number, 1 to 20)
 #  reboot: 3
 
-#   Attempts for every other step; all of them are safe to repeat.
+#   Number of attempts for all other steps, which are safe to repeat.
 #   (whole number, 1 to 20)
 #  other: 3

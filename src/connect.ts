@@ -87,7 +87,7 @@ export async function connect(
   const notifyStatus = createSystemdStatusReporter(systemd);
   // Child processes inherit the service's environment, but the watchdog only monitors the main process.
   if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
-  const store = createFileStore(stateFolder, (name) => log.error({ lock: name }, 'the lock on the state folder was lost'));
+  const store = createFileStore(stateFolder, (name) => log.error({ lock: name }, 'lost the lock on the state directory'));
   const http = createHttpClient((origin) => readTrustedCertFingerprint(keyFolder, origin));
   const runtime: Runtime = {
     ports: { shell, http, net: createNetworkClient(random), clock, random, store },
@@ -157,7 +157,11 @@ async function assertSupportedProxmox(localShell: HostShell): Promise<void> {
     // Exit code 127 means that the program was not found.
     if (versionOrError instanceof CommandFailedError && versionOrError.answer.exitCode === 127)
       throw createNotProxmoxError(versionOrError.message);
-    throw new CommandRefusedError('pveversion does not work on this node', versionOrError.message, 'fix what it reports, then try again');
+    throw new CommandRefusedError(
+      'the pveversion command failed on this node',
+      versionOrError.message,
+      'fix the reported error, then try again',
+    );
   }
   if (Number.parseInt(versionOrError, 10) < 8) throw createProxmoxTooOldError('this node', versionOrError);
 }

@@ -43,7 +43,7 @@ export const labGuestKinds: readonly LabGuestKind[] = [
     vmid: 105,
     title: 'VM, PCI device',
     guest: vm('pve2', { config: { hostpci0: '0000:01:00.0' }, tags: ['pinned'] }),
-    refused: /devices of its node \(hostpci0\)/,
+    refused: /passed-through host devices \(hostpci0\)/,
     policy: byTag('pinned', 'shutdown'),
   },
   {
@@ -59,7 +59,7 @@ export const labGuestKinds: readonly LabGuestKind[] = [
     vmid: 109,
     title: 'VM, mapped PCI device',
     guest: vm('pve3', { config: { hostpci0: 'mapping=gpu' } }),
-    refused: /devices of its node \(hostpci0\)/,
+    refused: /passed-through host devices \(hostpci0\)/,
     policy: byVmid('restart'),
   },
   {

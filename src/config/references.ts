@@ -47,7 +47,8 @@ function normalizeName(name: string): string {
 
 /** Returns an error message if the text is not a valid machine or node name, and `undefined` otherwise. */
 export function explainInvalidMachineName(reference: string): string | undefined {
-  if (/^(all|any|every(where|thing|one|body)?|\*)$/i.test(reference)) return 'must name each machine: [pve1, nas, 110]';
+  if (/^(all|any|every(where|thing|one|body)?|\*)$/i.test(reference))
+    return 'must list the machines by name or VMID, such as [pve1, nas, 110]';
   if (/^[a-z0-9][a-z0-9_-]*$/i.test(reference)) return undefined;
   const host = parseHostAndPort(reference.replace(/^.*@/, ''))?.host ?? 'ADDRESS';
   return `is not the name of a machine: add it to machines, \`NAME: { kind: linux, host: ${host} }\`, and write NAME here`;
@@ -112,7 +113,7 @@ export function findBrokenConfigReferences(config: Config, { nodes, guests }: Kn
     if (nodes.includes(to)) return [];
     const isNode = path[0] === 'excluded_nodes' || path[0] === 'reboot_by_node';
     const resolved = findClosestMatch(to, isNode ? nodes : [...machines, ...nodes]);
-    const what = isNode ? `no node is called ${to}` : `no node or entry under machines is called ${to}`;
+    const what = isNode ? `no node is called ${to}` : `there is no node and no entry under machines named ${to}`;
     return [{ path, what: `${what}: ${resolved === undefined ? `the nodes are ${nodes.join(', ')}` : `did you mean ${resolved}?`}` }];
   });
 }

@@ -59,7 +59,7 @@ function listKeysBelow(path: readonly string[], schema: JsonSchema, defaults: Re
 
 function describeType(schema: JsonSchema): string {
   if (schema.enum !== undefined) return `one of ${schema.enum.join(', ')}`;
-  if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'a value in one of several forms';
+  if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'a value in one of several formats';
   const describe = typeDescribers[schema.type ?? ''];
   if (describe === undefined) throw new Error(`no description is defined for configuration keys of type ${String(schema.type)}`);
   return describe(schema);

@@ -25,7 +25,7 @@ const nodeNameSchema = z
   .string()
   .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node')
   .overwrite((text) => text.replace(/\..*/, ''));
-const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be the name of a package, in which * matches anything');
+const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 const tagSchema = z.string().regex(/^[A-Za-z0-9_][A-Za-z0-9_.+-]*$/, 'must be a tag');
 
 const booleanKey = (defaultValue: boolean, description: string) => z.boolean().default(defaultValue).describe(description);
@@ -144,11 +144,11 @@ const keysSchema = z.strictObject({
   announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
   web_address: z
     .union([z.literal('auto'), httpUrlSchema.overwrite((text) => (URL.canParse(text) ? new URL(text).origin : text))], {
-      error: 'must be the address at which you open Proxmox VE, such as https://pve.example.org:8006, or auto',
+      error: 'must be the URL of the Proxmox VE web interface, such as https://pve.example.org:8006, or auto',
     })
     .default('auto')
     .describe(
-      'The base of the links in notifications and alerts: the address at which you open Proxmox VE, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web page (`proxroll page on`) uses the same host name.',
+      'The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web page (`proxroll page on`) uses the same host name.',
     ),
   upgrade: enumKey(
     ['full', 'security', 'none'],
@@ -232,7 +232,7 @@ const keysSchema = z.strictObject({
   ),
   accept_quorum_loss: booleanKey(
     false,
-    'For two nodes without a quorum device: let one reboot although the other loses quorum meanwhile (`/etc/pve` is read-only, and no guest can be started). Not possible with HA resources.',
+    'In a two-node cluster without a quorum device, allow a node to reboot even though the other node loses quorum during that time (`/etc/pve` is read-only, and no guest can be started). Not possible with HA resources.',
   ),
   deactivate_proxlb: booleanKey(
     false,
@@ -292,7 +292,7 @@ const keysSchema = z.strictObject({
         'The maximum usage of the root file system, in percent. A machine that is above it is not patched.',
       ),
       boot_free_mib: integerKey(200, 0, unlimited, 'Free space needed in `/boot` and on the EFI partition for a new kernel, in MiB.'),
-      memory_reserve_percent: integerKey(10, 0, 90, 'Memory of a node that must stay free when it receives guests, in percent.'),
+      memory_reserve_percent: integerKey(10, 0, 90, 'The percentage of memory that must stay free on a node when guests migrate to it.'),
       copied_disks_gib: integerKey(
         100,
         1,
@@ -303,7 +303,7 @@ const keysSchema = z.strictObject({
         60,
         1,
         unlimited,
-        'The maximum age of the last replication of a guest that is moved to its replica, in minutes.',
+        'How many minutes old the last replication may be when a guest migrates to the node that holds its replica.',
       ),
       clock_offset_ms: integerKey(
         2000,
@@ -333,7 +333,7 @@ const keysSchema = z.strictObject({
         2,
         1,
         16,
-        'How many guests are moved to one node at the same time, moves by the HA manager included. `max_workers` applies here too.',
+        'The maximum number of guests that migrate to one node at once, including HA migrations. `max_workers` applies here too.',
       ),
     })
     .prefault({})
@@ -343,7 +343,10 @@ const keysSchema = z.strictObject({
       refresh: minutesKey(10, 'Timeout for `apt-get update`'),
       fetch: minutesKey(60, 'Timeout for downloading packages'),
       maintenance: minutesKey(10, 'Timeout for the HA manager to put a node into maintenance mode, or take it out'),
-      drain: minutesKey(120, 'Timeout for emptying a node, and for a backup or other task to end when it holds up a node or a timer start'),
+      drain: minutesKey(
+        120,
+        'Timeout for moving all guests off a node; also the longest wait for a backup or other task that delays a node or a scheduled run',
+      ),
       guest: minutesKey(
         30,
         'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)',
@@ -364,11 +367,11 @@ const keysSchema = z.strictObject({
       fetch: attemptsKey(3, 'Attempts for downloading packages'),
       guest: attemptsKey(
         2,
-        'Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back live',
+        'Attempts to migrate a guest off its node (with a different target each time, if possible), and to live-migrate it back',
       ),
       upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
       reboot: attemptsKey(3, 'Attempts for the reboot command, if the node did not reboot'),
-      other: attemptsKey(3, 'Attempts for every other step; all of them are safe to repeat'),
+      other: attemptsKey(3, 'Number of attempts for all other steps, which are safe to repeat'),
     })
     .prefault({})
     .describe(
@@ -382,7 +385,7 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
   for (const { path, to } of listNodeAndGuestReferences(resolveMachineReferences(config))) {
     const isPublic = path[2] === 'ca' && isPublicCaName(String(to));
     const why = isPublic
-      ? 'names a public CA, but must be the machine that runs your own CA: write ca: 113'
+      ? 'must be the machine that runs your own CA, such as ca: 113; public CAs are not supported'
       : explainInvalidMachineName(String(to));
     if (why !== undefined && path[0] !== 'excluded_nodes' && path[0] !== 'reboot_by_node') addSchemaIssue(context, path, why);
   }

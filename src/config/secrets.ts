@@ -112,7 +112,7 @@ class SecretReader {
     }
     const found = await readFile(file, this.access);
     if ('text' in found && found.text.includes('-----BEGIN CERTIFICATE-----')) return { trusts: found.text };
-    this.#markUnusable(key, 'text' in found ? `${file} has no certificate in PEM form` : found.missing);
+    this.#markUnusable(key, 'text' in found ? `${file} contains no certificate in PEM format` : found.missing);
     return {};
   }
 
@@ -305,7 +305,7 @@ async function readSecretFile(file: string, access: SecretSourceAccess): Promise
   const value = validateSecret(found.text, file);
   if ('missing' in value || !isWorldReadable) return value;
   const mode = (found.mode & 0o777).toString(8).padStart(4, '0');
-  const permissionWarning = `${file} can be read by everybody (mode ${mode}): chmod 600 ${file}`;
+  const permissionWarning = `${file} is world-readable (mode ${mode}): chmod 600 ${file}`;
   return { ...value, warning: value.warning === undefined ? permissionWarning : `${permissionWarning}; ${value.warning}` };
 }
 
@@ -327,7 +327,7 @@ function validateSecret(text: string, source: string): SecretLookup {
   if (value.trim() === '') return { missing: `${source} is empty` };
   const encodingProblem = findEncodingProblem(value);
   if (encodingProblem !== undefined) return { missing: `${source} ${encodingProblem}` };
-  if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${source} has more than one line or a control character` };
+  if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${source} contains more than one line or a control character` };
   return value === value.trim() ? { value } : { value, warning: `${source} begins or ends with a space, which is part of the secret` };
 }
 

@@ -30,7 +30,7 @@ export type DisruptionVerdict =
 export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): DisruptionVerdict {
   const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
     if (dependency.known) return findObjections(dependency.value);
-    return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'resolve that error', transient: true }];
+    return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'fix the cause of this error', transient: true }];
   });
   if (objections.length === 0) return { kind: 'proceed' };
   return {
@@ -47,7 +47,7 @@ function findObjections(dependency: MachineDependency): readonly DisruptionObjec
       if (consumers.length === 0) return [];
       return [
         {
-          why: `it serves the disks of ${formatShortList(consumers)}`,
+          why: `it provides the storage for ${formatShortList(consumers)}`,
           fix: 'shut those guests down or move their disks',
           transient: false,
         },
@@ -56,7 +56,7 @@ function findObjections(dependency: MachineDependency): readonly DisruptionObjec
     case 'quorum': {
       const { remainingVotes, requiredVotes = Number.POSITIVE_INFINITY } = dependency;
       if (remainingVotes >= requiredVotes) return [];
-      const votes = `the nodes that answer have ${pluralize(remainingVotes, 'vote')}, ${dependency.requiredVotes ?? 'more'} are needed`;
+      const votes = `the reachable nodes have ${pluralize(remainingVotes, 'vote')}, ${dependency.requiredVotes ?? 'more'} are needed`;
       return [{ why: `it runs the quorum device, and ${votes}`, fix: 'bring the missing node back (pvecm status)', transient: true }];
     }
     case 'dns': {
@@ -64,7 +64,7 @@ function findObjections(dependency: MachineDependency): readonly DisruptionObjec
       // If there is no other name server, the DNS outage is unavoidable, so it is allowed.
       if (peers.length === 0 || peers.some(({ answers }) => answers)) return [];
       const why = `it is a DNS server, and no other name server answers (${peers.map(({ address }) => address).join(', ')})`;
-      return [{ why, fix: 'bring another name server back', transient: true }];
+      return [{ why, fix: 'bring another DNS server back online', transient: true }];
     }
     case 'backup-server': {
       if (dependency.runningTasks === 0) return [];

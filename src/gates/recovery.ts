@@ -55,7 +55,7 @@ export function listDownNodesAndGuests(
   const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
   return [
     ...(after?.silent ?? []).map(({ node }) => ({ subject: node, problem: 'it does not answer' })),
-    ...[...new Set([...stoppedByRun, ...foundStopped])].map((subject) => ({ subject, problem: 'it is down or going down' })),
+    ...[...new Set([...stoppedByRun, ...foundStopped])].map((subject) => ({ subject, problem: 'it is stopped or shutting down' })),
     ...(after?.unseen === undefined ? [] : [{ subject: 'cluster', problem: 'some guests could not be checked' }]),
   ];
 }

@@ -38,7 +38,7 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
   const others = duePackages.value.filter((name) => !softPackages.includes(name));
   if (others.length > 0) return `${others.join(', ')} only take${others.length === 1 ? 's' : ''} effect with a boot`;
   if (duePackages.value.length === 0) return 'the reboot is not caused by an updated package';
-  return rebootRequired.value.length > 0 ? '/run/reboot-required asks for a boot' : undefined;
+  return rebootRequired.value.length > 0 ? '/run/reboot-required requests a full reboot' : undefined;
 }
 
 /**
@@ -51,9 +51,9 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
 function findServiceObstacle(facts: FastRebootFacts, zfs: HostFacts['zfs']): string | undefined {
   const conditions = [
     [facts.isCounted, true, 'its systemd is too old to report soft reboots (Proxmox VE 9 is required)'],
-    [facts.watchdogStays, false, 'its watchdog cannot be switched off'],
+    [facts.watchdogStays, false, 'its watchdog cannot be disabled'],
     [facts.newNetwork, false, 'it has pending network changes'],
-    [facts.sdn, false, 'its software-defined networks need a full boot'],
+    [facts.sdn, false, 'its software-defined networks (SDN) require a full reboot'],
   ] as const;
   for (const [result, required, refusal] of conditions) {
     if (!result.known) return result.why;
@@ -62,7 +62,7 @@ function findServiceObstacle(facts: FastRebootFacts, zfs: HostFacts['zfs']): str
   if (!facts.notStartedAgain.known) return facts.notStartedAgain.why;
   if (!zfs.known) return zfs.why;
   const unit = facts.notStartedAgain.value.find((name) => name !== 'zfs-mount.service' || zfs.value.kind !== 'absent');
-  return unit === undefined ? undefined : `${unit} would not be started again`;
+  return unit === undefined ? undefined : `${unit} would not be restarted after a soft reboot`;
 }
 
 function findStorageObstacle(
@@ -70,13 +70,13 @@ function findStorageObstacle(
   cephOsds: QueryResult<readonly number[]>,
 ): string | undefined {
   if (!cephOsds.known) return cephOsds.why;
-  if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be activated again';
+  if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be reactivated after a soft reboot';
   if (devices === undefined) return 'its block devices were not checked';
   if (!devices.known) return devices.why;
   const device = findBlockDeviceLostInSoftReboot(devices.value);
   if (device === undefined) return undefined;
   const title = device.type === 'lvm' ? `volume group ${getVolumeGroup(device)}` : `block device ${device.name} (${device.type})`;
-  return `${title} would not be activated again`;
+  return `${title} would not be reactivated after a soft reboot`;
 }
 
 /**

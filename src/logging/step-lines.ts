@@ -44,7 +44,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   return: 'moving its guests back',
   'balancer-on': 'starting the load balancer',
   look: 'recording its running services',
-  precheck: 'checking it before its node restarts it',
+  precheck: 'checking its health before its node reboots',
   snapshot: 'taking a snapshot',
   'drop-snapshot': 'deleting its snapshot',
   start: 'starting',

@@ -37,7 +37,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   );
   single(
     'start_refused_timestamp_seconds',
-    'When a run last failed to start because of a blocker or another run.',
+    'When a run last failed to start because a check failed or another run was active.',
     toSeconds(metrics.refusedAtMs),
   );
   single('last_run_start_timestamp_seconds', 'When the last run began.', toSeconds(lastRun?.beganAtMs));
@@ -75,7 +75,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perNode('answers', 'Whether the node was reachable at the last check.', ({ answers }) => toFlag(answers));
   gauge(
     'node_reboot_due',
-    'Whether the node should reboot, by reason.',
+    'Whether the node needs a reboot, with the reason as a label.',
     nodes.flatMap(({ node, rebootDue }) =>
       rebootDue === undefined ? [] : rebootReasons.map((reason) => [rebootDue[reason] ? 1 : 0, { node, reason }] as const),
     ),
@@ -94,7 +94,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perNode('last_patched_timestamp_seconds', 'When a run last patched or rebooted the node.', ({ patchedAtMs }) => toSeconds(patchedAtMs));
   perNode(
     'exposure_seconds',
-    'Longest time between the release of a security fix and its taking effect, when the node was last patched.',
+    'Longest delay between the release of a security fix and its activation, measured when the node was last patched.',
     ({ exposureMs }) => toSeconds(exposureMs),
   );
   const perMachine = (name: string, help: string, value: (machine: MachineMetrics) => number | undefined): void =>
@@ -113,7 +113,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perMachine('start_timestamp_seconds', 'When the network device last booted.', ({ startedAtMs }) => toSeconds(startedAtMs));
   gauge(
     'machine_certificate_expiry_timestamp_seconds',
-    'When the certificate that is served for each name expires.',
+    'Expiry time of the certificate served for each host name.',
     machines.flatMap(({ stage, machine, expires = [] }) =>
       expires.map(({ name, atMs }) => [toSeconds(atMs), { stage, machine, name }] as const),
     ),

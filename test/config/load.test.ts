@@ -141,7 +141,7 @@ machines:
   [
     'a number that is one to some and a thousand to others',
     'keep_runs: 1.000\n',
-    ['/c.yaml:1:12: 1.000 could be 1 or 1000: write it without a point'],
+    ['/c.yaml:1:12: 1.000 could be 1 or 1000: write the number without a dot'],
   ],
   [
     'a colon without a space',
@@ -187,7 +187,7 @@ machines:
   [
     'keys that are indented below a value',
     'reboot: never\n  upgrade: full\n  drain: auto\n',
-    ['/c.yaml:1:9: the next line is indented too far: start both in the same column'],
+    ['/c.yaml:1:9: the next line is indented too far: align it with this line'],
   ],
   [
     'a value with a colon',
@@ -227,7 +227,11 @@ machines:
   ],
   ['a list at the top', '- drain\n', ['/c.yaml:1:1: the configuration must be settings such as drain: always, not a list']],
   ['text at the top', 'drain\n', ['/c.yaml:1:1: the configuration must be settings such as drain: always, not "drain"']],
-  ['two documents', 'drain: auto\n---\ndrain: always\n', ['/c.yaml:2:1: a second document starts here, and a file can only have one']],
+  [
+    'two documents',
+    'drain: auto\n---\ndrain: always\n',
+    ['/c.yaml:2:1: a second YAML document starts here, but the file may contain only one'],
+  ],
   [
     'several problems: all of them, in the order of the file',
     'foo: 1\nlimits:\n  root_used_percent: no\ndrain: sometimes\ndrain: auto\nhold_paths: [a, b]\n',

@@ -102,7 +102,7 @@ test('a secret file that everybody may read must be named, and its receiver stil
   assert.equal(receivers.length, 1);
   assert.deepEqual(
     problems.map(({ what }) => what),
-    ['/t can be read by everybody (mode 0644): chmod 600 /t'],
+    ['/t is world-readable (mode 0644): chmod 600 /t'],
   );
 });
 
@@ -112,7 +112,7 @@ test('a file of certificates that holds none must be named', async () => {
     files: { '/ca': 'nothing' },
   });
   assert.equal(receivers.length, 0);
-  assert.match(problems[0]?.what ?? '', /has no certificate in PEM form/);
+  assert.match(problems[0]?.what ?? '', /contains no certificate in PEM format/);
 });
 
 test('what is no address must be named without repeating it', async () => {

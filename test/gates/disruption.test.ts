@@ -11,7 +11,7 @@ const cases: readonly (readonly [title: string, MachineDependency, DisruptionVer
   [
     'refuses a storage server with running consumers',
     { kind: 'storage', consumers: ['vm 101', 'ct 102'] },
-    { kind: 'refuse', why: 'it serves the disks of vm 101 and ct 102', fix: 'shut those guests down or move their disks' },
+    { kind: 'refuse', why: 'it provides the storage for vm 101 and ct 102', fix: 'shut those guests down or move their disks' },
   ],
   ['allows a quorum device whose vote is not needed', { kind: 'quorum', remainingVotes: 2, requiredVotes: 2 }, proceed],
   [
@@ -19,7 +19,7 @@ const cases: readonly (readonly [title: string, MachineDependency, DisruptionVer
     { kind: 'quorum', remainingVotes: 1, requiredVotes: 2 },
     {
       kind: 'wait',
-      why: 'it runs the quorum device, and the nodes that answer have 1 vote, 2 are needed',
+      why: 'it runs the quorum device, and the reachable nodes have 1 vote, 2 are needed',
       fix: 'bring the missing node back (pvecm status)',
     },
   ],
@@ -28,7 +28,7 @@ const cases: readonly (readonly [title: string, MachineDependency, DisruptionVer
     { kind: 'quorum', remainingVotes: 0 },
     {
       kind: 'wait',
-      why: 'it runs the quorum device, and the nodes that answer have 0 votes, more are needed',
+      why: 'it runs the quorum device, and the reachable nodes have 0 votes, more are needed',
       fix: 'bring the missing node back (pvecm status)',
     },
   ],
@@ -40,7 +40,7 @@ const cases: readonly (readonly [title: string, MachineDependency, DisruptionVer
     {
       kind: 'wait',
       why: 'it is a DNS server, and no other name server answers (192.0.2.2, 192.0.2.3)',
-      fix: 'bring another name server back',
+      fix: 'bring another DNS server back online',
     },
   ],
   ['allows an idle backup server', { kind: 'backup-server', runningTasks: 0 }, proceed],
@@ -66,7 +66,7 @@ test('does not proceed while a dependency is unknown', () => {
   assert.deepEqual(assessMachineDowntime([unknownValue('no answer')]), {
     kind: 'wait',
     why: 'cannot determine what depends on it: no answer',
-    fix: 'resolve that error',
+    fix: 'fix the cause of this error',
   });
 });
 
@@ -75,7 +75,7 @@ test('names every objection, and refuses if one of them is lasting', () => {
     assessMachineDowntime([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
     {
       kind: 'refuse',
-      why: 'its backup server is running 1 task; it serves the disks of vm 101',
+      why: 'its backup server is running 1 task; it provides the storage for vm 101',
       fix: 'wait until the backup server is idle; shut those guests down or move their disks',
     },
   );

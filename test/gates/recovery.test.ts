@@ -70,9 +70,9 @@ test('lists silent nodes, stopped guests and unknown guests as outages, each onc
     listDownNodesAndGuests({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, loans),
     [
       { subject: 'pve3', problem: 'it does not answer' },
-      { subject: 'vm 101', problem: 'it is down or going down' },
-      { subject: 'vm 102', problem: 'it is down or going down' },
-      { subject: 'vm 104', problem: 'it is down or going down' },
+      { subject: 'vm 101', problem: 'it is stopped or shutting down' },
+      { subject: 'vm 102', problem: 'it is stopped or shutting down' },
+      { subject: 'vm 104', problem: 'it is stopped or shutting down' },
       { subject: 'cluster', problem: 'some guests could not be checked' },
     ],
   );

@@ -74,7 +74,7 @@ test('config check must name each secret that cannot be had or lies open, with i
   assert.deepEqual(
     lines,
     [
-      `5:54: receivers.d.token: ${folder}/open can be read by everybody (mode 0644): chmod 600 ${folder}/open`,
+      `5:54: receivers.d.token: ${folder}/open is world-readable (mode 0644): chmod 600 ${folder}/open`,
       `6:54: receivers.e.token: ${folder}/none does not exist`,
       '7:54: receivers.f.token: the environment variable NOT_SET is not set',
       '8:54: receivers.g.token: the service has no credential none: add LoadCredential=none to it with: systemctl edit proxroll',
@@ -128,7 +128,7 @@ test('config check must name a receiver that is unreachable, not trusted, gone, 
     ['away', /^6:3: .*cannot be reached: http:\/\/127\.0\.0\.1:\d+: .*ECONNREFUSED/],
     ['noname', /cannot be reached: https:\/\/ntfy\.invalid: .*(ENOTFOUND|EAI_AGAIN)/],
     ['sealed', /has an untrusted TLS certificate: .*self.signed/],
-    ['noca', /^9:\d+: receivers\.noca\.ca_file: .*no\.pem has no certificate in PEM form/],
+    ['noca', /^9:\d+: receivers\.noca\.ca_file: .*no\.pem contains no certificate in PEM format/],
     ['gone', /answered 404: this webhook no longer exists/],
     ['office', /does not offer TLS with a trusted certificate: .*self.signed/],
     ['wrong', /refused the login/],

@@ -65,7 +65,7 @@ function findIndentationProblem(error: YAMLError | undefined, rows: readonly str
   const indentOf = (row = '') => row.search(/\S|$/);
   const [row, below] = [rows[line - 1], rows[line]];
   if (/^Nested mappings/.test(error.message) && indentOf(below) > indentOf(row))
-    return { line, column, what: 'the next line is indented too far: start both in the same column' };
+    return { line, column, what: 'the next line is indented too far: align it with this line' };
   return column <= indentOf(row) + 1 && /^(All mapping items|A block sequence|Unexpected scalar at node end)/.test(error.message)
     ? { line, column, what: 'this line is not indented like the other lines of its block' }
     : undefined;
@@ -79,14 +79,14 @@ function findLastQuoteOffset(document: Document): number | undefined {
 }
 
 function describeParserError(code: string, message: string, row: string, before: string): string {
-  if (code === 'MULTIPLE_DOCS') return 'a second document starts here, and a file can only have one';
+  if (code === 'MULTIPLE_DOCS') return 'a second YAML document starts here, but the file may contain only one';
   if (message.startsWith('Nested mappings'))
     return /: [^:]*[,;] *[\w-]+: /.test(row)
       ? 'put each key on its own line, without a comma'
       : 'there are two colons in this line: put the value in quotes, or the keys in { }';
   if (message.startsWith('Block collections are not allowed within flow'))
     return 'a comma is missing before this entry: separate entries with commas';
-  if (message.startsWith('Missing closing')) return 'this quote is never closed';
+  if (message.startsWith('Missing closing')) return 'the closing quote is missing';
   if (message.startsWith('Unexpected scalar at node end') && /['"]$/.test(before))
     return 'there is text after the closing quote: remove it, or put the whole text in the other kind of quotes';
   const [, bracket] = /^Flow .* end with a ([\]}])$/.exec(message) ?? [];
@@ -145,7 +145,7 @@ export function removeAccidentalYamlKeys(document: Document): readonly YamlProbl
       map.items.forEach(({ key }, at) => {
         const before = map.items[at - 1]?.key;
         if (!isAlone(at) || isAlone(at - 1) || !isScalar(key) || !isScalar(before)) return;
-        const what = `a comma ends the value of ${String(before.value)}: put several values in [ ], and a value with a comma in quotes`;
+        const what = `a comma ends the value of ${String(before.value)}: put a list of values in [ ], or quote a value that contains a comma`;
         found.push({ at: key.range?.[0] ?? 0, what });
       });
       map.items = map.items.filter((_, at) => !isAlone(at));
@@ -160,7 +160,10 @@ export function findAmbiguousNumbers(document: Document): readonly YamlProblemAt
   visit(document, {
     Scalar: (_key, { value, source = '', range }) => {
       if (typeof value === 'number' && /^\d{1,3}(\.\d{3})+$/.test(source))
-        found.push({ at: range?.[0] ?? 0, what: `${source} could be ${value} or ${source.replaceAll('.', '')}: write it without a point` });
+        found.push({
+          at: range?.[0] ?? 0,
+          what: `${source} could be ${value} or ${source.replaceAll('.', '')}: write the number without a dot`,
+        });
     },
   });
   return found;

@@ -48,10 +48,10 @@ const authoritySchema = z
       addSchemaIssue(
         context,
         'on',
-        'needs either `on: 113`, the machine of your CA, or `command: [PROGRAM, ARGUMENT]`, which reads a request and prints the certificate',
+        'needs either `on` (the machine that runs your CA, such as 113) or `command` (a program that reads a CSR and prints the certificate)',
       );
     if (command !== undefined && root === undefined)
-      addSchemaIssue(context, 'root', 'is missing: with a command, add the root certificate of your CA: `root: FILE`');
+      addSchemaIssue(context, 'root', 'is required when `command` is set: add the root certificate of your CA: `root: FILE`');
     if (provisioner !== undefined && password_file === undefined)
       addSchemaIssue(
         context,
@@ -88,7 +88,7 @@ export const certificateSchema = z
           .optional(),
       })
       .refine(({ vmid, host: address }) => (vmid === undefined) !== (address === undefined), {
-        error: 'needs either the vmid of its guest, or its host',
+        error: 'needs either vmid (if it runs in a guest) or host',
       })
       // `https` defaults to true only for port 443. The admin interface of Nginx Proxy Manager normally uses plain HTTP on port 81, and has
       // TLS only if it is published through a proxy host.
@@ -117,7 +117,7 @@ export const certificateSchema = z
       addSchemaIssue(
         context,
         'names',
-        'needs at least one name that is not a wildcard, so that proxroll can check which certificate clients get',
+        'needs at least one name that is not a wildcard, so that proxroll can connect to it and verify the served certificate',
       );
   });
 
@@ -134,7 +134,7 @@ const writablePathPattern = /^\/(etc|var|run)\//;
 export function explainPathNotWritableByService(path: string): string | undefined {
   return writablePathPattern.test(path)
     ? undefined
-    : `${path} is on proxroll's own node, where the service can only write under /etc, /var and /run`;
+    : `${path} is on the node that runs proxroll, where the service can only write under /etc, /var and /run`;
 }
 
 /**

@@ -9,7 +9,7 @@ import { machineReferenceSchema } from './value-schemas.ts';
 function formatUnknownExporter(word: string): string {
   const suggestion = findClosestMatch(word, exporterNames);
   const known = `must be one of ${exporterNames.join(', ')}`;
-  if (/^smart(ctl|mon|d)?$/.test(word)) return `${known}: Debian has no package for an exporter of smartctl`;
+  if (/^smart(ctl|mon|d)?$/.test(word)) return `${known}: Debian has no package for the smartctl exporter`;
   return `${known}${suggestion === undefined ? ': other exporters need their own settings, so install them yourself' : `: did you mean ${suggestion}?`}`;
 }
 
@@ -62,7 +62,7 @@ function normalizePrometheusUrl(text: string): string {
 const prometheusUrlSchema = z
   .string()
   .refine((text) => isHttpUrlWithoutLogin(normalizePrometheusUrl(text)), {
-    error: 'must be an address such as http://192.0.2.9:9090, without a login, or none',
+    error: 'must be an address such as http://192.0.2.9:9090 (without credentials), or the word none',
     abort: true,
   })
   .overwrite(normalizePrometheusUrl);
@@ -80,7 +80,7 @@ export const prometheusSchema = z
       z.literal('none'),
       prometheusUrlSchema,
       z.strictObject(prometheusKeys).refine(({ token, login }) => token === undefined || login === undefined, {
-        error: 'needs token or login, not both',
+        error: 'accepts either token or login, but not both',
       }),
     ],
     { error: 'must be an address such as http://192.0.2.9:9090, or {server: ADDRESS, token: {file: PATH}}, or none' },

@@ -27,18 +27,18 @@ export const secretSourceSchema = z
     { error: ({ code }) => (code === 'invalid_type' ? inlineSecretMessage : undefined) },
   )
   .refine((source) => Object.values(source).filter((value) => value !== undefined).length === 1, {
-    error: 'must have exactly one of credential, file, env, command',
+    error: 'must have exactly one of these keys: credential, file, env, command',
   });
 
 const secretSourceExamples = '{file: PATH}, {credential: NAME}, {env: NAME} or {command: [PROGRAM, ARGUMENT]}';
-export const inlineSecretMessage = `must say where to read the secret instead of containing it: ${secretSourceExamples}`;
+export const inlineSecretMessage = `must not contain the secret itself; specify where to read it from: ${secretSourceExamples}`;
 
 const textOrSecret = (text: z.ZodString) =>
-  z.union([text, secretSourceSchema], { error: `must be text, or say where to read a secret: ${secretSourceExamples}` });
+  z.union([text, secretSourceSchema], { error: `must be a string or a reference to a secret: ${secretSourceExamples}` });
 
 export const httpUrlSchema = z
   .string()
-  .refine(isHttpUrlWithoutLogin, 'must begin with https:// or http://, such as https://ntfy.example.org, without a login');
+  .refine(isHttpUrlWithoutLogin, 'must begin with https:// or http://, such as https://ntfy.example.org, and must not contain credentials');
 
 const commonReceiverKeys = {
   severity: z.enum(notificationSeverities).default('info'),
@@ -65,7 +65,7 @@ export const receiverSchema = z.discriminatedUnion(
             ca_file: caFileSchema,
           })
           .refine(({ user, password }) => (user === undefined) === (password === undefined), {
-            error: 'needs user and password, or neither',
+            error: 'needs both user and password, or neither of them',
           })
           .refine(({ tls, password }) => tls !== 'none' || password === undefined, { error: 'must not send a password without TLS' })
           .optional(),

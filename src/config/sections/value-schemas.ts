@@ -32,7 +32,7 @@ export const vmidKeySchema = z
   .refine((text) => parseVmidReference(text) !== undefined, {
     error: ({ input }) => {
       const [vmid, another] = String(input).match(/(?<!\d)[1-9]\d{2,8}(?!\d)/g) ?? [];
-      if (another !== undefined) return 'must be one VMID: write a line for each guest';
+      if (another !== undefined) return 'must be a single VMID: put each guest on its own line';
       return vmid === undefined ? 'must be a VMID such as 110' : `must be a VMID: write ${vmid}`;
     },
   })
@@ -129,7 +129,7 @@ export const commandArgvSchema = z
       const isSingleCommand = all.slice(1).every(({ length }) => length === 1);
       reject(isSingleCommand ? `must be a list of words: [${all.flat().join(', ')}]` : formatShellCommandHint(items.join(' && ')));
     } else if (words.length === 0 || words.includes(''))
-      reject('must be a program and its arguments, none of them empty: [systemctl, reload, nginx]');
+      reject('must be a program and its arguments, with no empty items, such as: [systemctl, reload, nginx]');
     return words ?? [];
   });
 

@@ -177,7 +177,7 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
   const entry = parsed as Partial<JournalEntry> & { before?: string };
   if (entry.v !== journalVersion)
     throw new DamagedLineError(
-      `has version ${String(entry.v)}, this proxroll reads version ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
+      `has version ${String(entry.v)}, but this proxroll only reads version ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );
   if (entry.seq !== index || entry.before !== before) throw new DamagedLineError('does not follow the line before it');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');

@@ -55,7 +55,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
   let state: (RunState & MutableCollections) | undefined = before && { ...before, ...collections };
   return ({ event, at, seq }) => {
     if (event.type === 'run.began') {
-      if (state !== undefined) throw new Error(`journal entry ${seq}: the run begins twice`);
+      if (state !== undefined) throw new Error(`journal entry ${seq}: duplicate run start event`);
       const { type, findings = [], ...began } = event;
       return (state = {
         ...began,

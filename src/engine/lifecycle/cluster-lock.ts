@@ -127,7 +127,7 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
   await expireStaleClusterLock(localShell);
   await clock.sleep(expiryDelayMs);
   if ((await takeFolder(localShell)) === 'taken') return undefined;
-  return holder === 'free' ? 'another node that has not identified itself yet' : formatLockHolder(holder);
+  return holder === 'free' ? 'another node (name not recorded yet)' : formatLockHolder(holder);
 }
 
 /** Waits briefly for the lock holder's name, which the holder writes only after creating the lock directory. */
@@ -153,7 +153,7 @@ async function tryRefresh(localShell: HostShell): Promise<boolean> {
 function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   const otherHolder = async () => {
     const holder = await runQuery(localShell, lockHolderQuery);
-    if (holder === 'free') return 'an unknown holder (the lock no longer names this run)';
+    if (holder === 'free') return 'an unknown holder (this run is no longer recorded as the owner)';
     return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
   };
   return {

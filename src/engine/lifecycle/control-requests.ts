@@ -113,7 +113,7 @@ function parseUserName(line: string | undefined): string | undefined {
 export class ProcessStoppedError extends Error {
   override readonly name = 'ProcessStoppedError';
   constructor(readonly step: Step) {
-    super(`stopped while ${step.id} was in flight`);
+    super(`stopped while ${step.id} was in progress`);
   }
 }
 

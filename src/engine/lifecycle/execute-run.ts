@@ -129,7 +129,7 @@ function createLockLostPause(holder: string): PauseError {
   return new PauseError('lock.lost', {
     what: 'this run lost the cluster lock to another run',
     seen: `the lock is held by ${holder}`,
-    next: 'wait until that run is over, then: proxroll resume',
+    next: 'wait until the other run has finished, then: proxroll resume',
   });
 }
 
@@ -174,7 +174,7 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
       code: 'asked',
       what: 'the cancellation was interrupted',
       seen: cluster,
-      next: 'to finish it: proxroll cancel',
+      next: 'to complete the cancellation, run: proxroll cancel',
     });
     return { kind: 'paused', state: context.state() };
   }

@@ -56,7 +56,9 @@ export async function deleteUnusedRunRequest(store: StateStore, warn: (text: str
     if ((await findUnfinishedRun(store)) === undefined) await deleteRunRequest(store);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    warn(`the next run may use the options of this start (${why}); if no run is unfinished, delete ${path} in the state directory`);
+    warn(
+      `the options of this failed start could not be cleared and may apply to the next run (${why}); if no run is unfinished, delete ${path} in the state directory`,
+    );
   }
 }
 

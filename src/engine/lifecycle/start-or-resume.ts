@@ -32,7 +32,7 @@ import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
-export const localLockHolder = 'another proxroll on this node';
+export const localLockHolder = 'another proxroll process on this node';
 
 /**
  * Starts a new run, or resumes the unfinished one if there is one.
@@ -265,6 +265,6 @@ async function waitForClusterAndLock(
     { ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
     () => runtime.stages.nodes.discover(runtime),
   );
-  const next = `pvecm status; bring the missing nodes back, then: ${retryCommand}`;
+  const next = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
   return { first: initialState, taken: await acquireClusterLock(runtime, initialState, run, { ...wait, next }) };
 }

@@ -78,8 +78,8 @@ export function scheduleGuestsAroundNodes(machines: readonly PlannedMachine[], {
 }
 
 const notesByTurn = {
-  whole: 'restarts twice: before the nodes, to verify its update before other guests get it, and with its node',
-  split: 'patched before the nodes, whose turn restarts it anyway',
+  whole: 'restarts twice: first to test its update before other guests get it, and again when its node reboots',
+  split: 'patched before the nodes, because patching its node restarts it anyway',
   splitUnderHa: 'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
 } as const;
 
@@ -98,15 +98,15 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
   const obstacle = findSplitObstacle(planned, method);
   if (obstacle === undefined) return { ...machinePlan, gets: getsWithNode ?? machinePlan.gets, beforeNodes: true, precheck };
   return hasStep(machinePlan, 'restart')
-    ? withNote(machinePlan, `restarts twice, with its node and after its upgrade, because ${obstacle}`)
+    ? withNote(machinePlan, `restarts twice (when its node reboots and after its own upgrade), because ${obstacle}`)
     : machinePlan;
 }
 
 function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): string | undefined {
   if (planned.alone === true) return 'others need it';
-  if (planned.mayRollBack === true) return 'a rollback has to follow its snapshot promptly';
-  if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot')) return 'a snapshot may keep it from moving';
-  if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is offline for its clients until it has restarted';
+  if (planned.mayRollBack === true) return 'an automatic rollback is only possible shortly after the snapshot';
+  if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot')) return 'its snapshot could prevent its migration';
+  if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is unavailable to clients from its upgrade until its restart';
   return undefined;
 }
 

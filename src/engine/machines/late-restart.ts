@@ -33,7 +33,7 @@ export async function listPendingRestartNotes(
   context: RunContext,
 ): Promise<readonly string[]> {
   const reasons = await readReasons(machinePlan, stage, context);
-  if ('why' in reasons) return [`whether it needs a restart is unknown: ${reasons.why}; next: proxroll plan`];
+  if ('why' in reasons) return [`cannot determine whether it needs a restart: ${reasons.why}; next: proxroll plan`];
   return reasons.length === 0 ? [] : [`a restart is due (${reasons.join('; ')}); next: restart it`];
 }
 

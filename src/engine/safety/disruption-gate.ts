@@ -52,7 +52,7 @@ export async function waitForDisruptionGate(
     if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createUnsafeRebootPause(step, verdict);
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (warning === undefined && waitedMs >= warnAfterMs) {
-      const what = `the run waits up to ${formatDuration(timeoutMs)} before taking it down: ${verdict.why}`;
+      const what = `the run will wait up to ${formatDuration(timeoutMs)} before taking this machine offline: ${verdict.why}`;
       warning = { type: 'warned', subject: step.node, what, next: verdict.fix };
       await context.record(warning);
     }
@@ -65,7 +65,7 @@ export function createUnsafeRebootPause(
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {
   return new PauseError('reboot.unsafe', {
-    what: `${node} cannot be taken down safely`,
+    what: `${node} cannot be taken offline safely`,
     seen: why,
     next: (retry) => `${fix}; then: ${retry}`,
   });

@@ -41,7 +41,7 @@ export async function probeGuest(
 ): Promise<GuestProbeResults> {
   const { config, ports } = context.runtime;
   const node = (await runQuery(getLocalShell(context), guestLocationsQuery)).find((guest) => guest.vmid === vmid)?.node;
-  if (node === undefined) throw new UnreadableStateError('it does not exist any more');
+  if (node === undefined) throw new UnreadableStateError('the guest no longer exists');
   const results: ProbeResult[] = [];
   if (probes.includes(agentProbe))
     results.push({

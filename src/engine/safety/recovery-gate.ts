@@ -83,10 +83,10 @@ export async function waitForRestartedGuestsOrPause(turn: string, context: RunCo
   const problems = await waitForRecovery(toGuestRecoveryTargets(baselines, context), timeoutMs, context, async (open) => {
     const waitedFor = open.map(formatHealthProblem).join('; ');
     const request = await context.readControlRequest();
-    if (request === 'stop') throw new CancelRequestedError(`asked to stop while it waited for ${waitedFor}`);
+    if (request === 'stop') throw new CancelRequestedError(`the run was cancelled while waiting for ${waitedFor}`);
     if (request === 'pause' || context.stop.aborted) throw createRequestedPause(`it waited for ${waitedFor}`);
     if (warning !== undefined || clock.elapsed() - beganMs < warnAfterMs) return;
-    const what = `the run waits up to ${formatDuration(timeoutMs)} for restarted guests: ${waitedFor}`;
+    const what = `the run will wait up to ${formatDuration(timeoutMs)} for restarted guests: ${waitedFor}`;
     warning = { type: 'warned', subject: turn, what, next: 'check their consoles' };
     await context.record(warning);
   });

@@ -6,7 +6,7 @@ import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { parseMaintenanceWindow, getWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
 
-const nextWindowHint = 'proxroll.timer continues the run in the next window; or continue it yourself then: proxroll resume';
+const nextWindowHint = 'proxroll.timer will resume the run in the next window; to resume it manually in that window: proxroll resume';
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
 export interface TurnTimeEstimate {

@@ -34,10 +34,11 @@ function createStoppedPause(seen: string): PauseError {
 }
 
 function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime }: RunContext): string {
-  if (getStepHandler(step, runtime.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
+  if (getStepHandler(step, runtime.stages).traits.runsDetached === true)
+    return `${id} is still running and will continue in the background`;
   // The message is conditional, because the reboot step may have been stopped during its checks, before it sent the reboot command.
-  if (kind === 'reboot') return `it is in step ${id}; if the reboot was already requested, it will still happen`;
-  return `it is in step ${id}; running tasks will finish, and no new ones are started`;
+  if (kind === 'reboot') return `the run is at step ${id}; if the reboot was already requested, it will still happen`;
+  return `the run is at step ${id}; running tasks will finish, and no new ones are started`;
 }
 
 /** Lists the guests that the run has shut down, because they stay down until the run is resumed. */

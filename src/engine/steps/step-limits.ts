@@ -28,7 +28,7 @@ export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedS
  */
 export function getStepHandler(step: Step, stages: Stages): ResolvedStepHandler {
   const resolved = findStepHandler(step, stages);
-  if (resolved === undefined) throw new Error(`no stage knows how to do ${step.id}`);
+  if (resolved === undefined) throw new Error(`no handler is registered for step ${step.id}`);
   return resolved;
 }
 

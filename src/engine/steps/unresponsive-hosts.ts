@@ -51,7 +51,7 @@ export function createUnresponsiveHostWarning(
   if (!(error instanceof ShellError) || silentMs < warnAfterMs) return undefined;
   const host = getUnresponsiveHostName(error) ?? error.host;
   const [what, next] = describeHostFailure(host, error);
-  const waits = `the run waits up to ${formatDuration(Math.max(0, leftMs))} more, then it ${then}`;
+  const waits = `the run will wait up to ${formatDuration(Math.max(0, leftMs))} more, then it ${then}`;
   return { type: 'warned', subject: host, what: `${what}${suffix}`, next: `${next}; ${waits}` };
 }
 
@@ -72,7 +72,7 @@ export async function withdrawWarning(
 
 function describeHostFailure(host: string, error: Error): readonly [what: string, next: string] {
   if (error instanceof ShellError && error.kind === 'login')
-    return [`${host} refuses the SSH login`, `check the SSH log on the console of ${host} (journalctl -u ssh)`];
+    return [`${host} refused the SSH login`, `check the SSH log on the console of ${host} (journalctl -u ssh)`];
   if (error instanceof ShellError && error.kind === 'host-key')
     return [
       `${host} presents an SSH host key that the cluster does not know`,

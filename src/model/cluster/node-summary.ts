@@ -29,7 +29,7 @@ export function buildPreRebootSummary(
     ),
     root: formatResult(fileSystems, (all) => {
       const root = all.find(({ mountPoint }) => mountPoint === '/');
-      return root === undefined ? 'unknown: df does not list /' : formatFreeSpace(root);
+      return root === undefined ? 'unknown: the root file system is missing from the output of df' : formatFreeSpace(root);
     }),
     storages: formatResult(storages, (all) => all.map((storage) => `${storage.storage}: ${formatStorageCapacity(storage)}`).join('; ')),
   };

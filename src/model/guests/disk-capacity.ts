@@ -48,7 +48,7 @@ export function findDiskCapacityObstacles(
   return [...getBytesToCopyByStorage(guest, target, cluster)].flatMap(([storage, bytes]) => {
     const capacity = getDiskCapacity(target, storage, cluster, options);
     if (capacity === undefined) return [];
-    if (!capacity.known) return [`the free space of storage ${storage} there is unknown (${capacity.why})`];
+    if (!capacity.known) return [`the free space of storage ${storage} on that node is unknown (${capacity.why})`];
     return bytes <= capacity.value.bytes ? [] : [`its disks need ${formatBytes(bytes)} on storage ${storage}, and ${capacity.value.text}`];
   });
 }

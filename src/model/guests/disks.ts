@@ -68,7 +68,7 @@ export function findDiskCopyObstacles(
   );
   return [
     ...disks.filter((disk) => disk.bytes === undefined).map((disk) => `the size of ${disk.key} is unknown`),
-    ...(bytes > limit * gib ? [`its local disks total ${formatBytes(bytes)}, and the copy limit is ${limit} GiB`] : []),
+    ...(bytes > limit * gib ? [`its local disks total ${formatBytes(bytes)}, which exceeds the copy limit of ${limit} GiB`] : []),
     ...(snapshots.length > 0 && live ? [`it has snapshots (${snapshots.join(', ')}) of disks on local storage`] : []),
     ...uncopyable
       .filter(() => snapshots.length === 0 || !live)
@@ -104,12 +104,12 @@ export function findReplicaObstacles(
 }
 
 function checkReplicaAge({ lastSyncS, switchedOff }: ReplicaFacts, nowMs: number, limits: DiskMigrationLimits): readonly string[] {
-  if (switchedOff === true) return ['its replica there is out of date (replication is disabled)'];
-  if (!lastSyncS.known) return [`the age of its replica there is unknown (${lastSyncS.why})`];
-  if (lastSyncS.value === 0) return ['its replica there was never synced'];
+  if (switchedOff === true) return ['its replica on that node is out of date (replication is disabled)'];
+  if (!lastSyncS.known) return [`the age of its replica on that node is unknown (${lastSyncS.why})`];
+  if (lastSyncS.value === 0) return ['its replica on that node was never synced'];
   const ageMs = nowMs - lastSyncS.value * 1000;
   const limit = limits.replica_age_minutes ?? defaultDiskMigrationLimits.replica_age_minutes;
-  return ageMs > limit * 60_000 ? [`its replica there is ${formatDuration(ageMs)} old, but the limit is ${limit} min`] : [];
+  return ageMs > limit * 60_000 ? [`its replica on that node is ${formatDuration(ageMs)} old, but the limit is ${limit} min`] : [];
 }
 
 export function isOnSharedStorage(volume: GuestVolume, node: string, storages: QueryResult<readonly StorageFacts[]>): boolean {

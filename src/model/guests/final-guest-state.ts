@@ -72,5 +72,5 @@ export function formatDisplacedGuest({ on, planned, why }: DisplacedGuest): stri
 }
 
 export function formatOldQemuNotice({ on }: { readonly on: string }): string {
-  return `on ${on}, with the old QEMU; it gets the new one when it moves or is stopped and started`;
+  return `on ${on}, still running the old QEMU; migrate it or stop and start it to use the new version`;
 }

@@ -193,7 +193,7 @@ export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string
  * guest (see `man ha-manager`).
  */
 export function formatClearHaErrorHint(sid: string): string {
-  return `ha-manager set ${sid} --state disabled (stops it if it runs), and once its error is gone: ha-manager set ${sid} --state started`;
+  return `ha-manager set ${sid} --state disabled (this stops the guest), and once the error has cleared: ha-manager set ${sid} --state started`;
 }
 
 /** Returns true if the guest's status is known and it is not stopped. A paused guest counts as running. */

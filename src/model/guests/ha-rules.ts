@@ -7,7 +7,7 @@ import type { HaFacts, HaRule, ClusterState } from '../cluster/cluster-state.ts'
 export function findHaRuleObstacles(guest: GuestFacts, target: string, cluster: ClusterState): readonly string[] {
   const ha = getActiveHa(cluster);
   if (ha === undefined || guest.ha === undefined || ha.rules === undefined) return [];
-  if (!ha.rules.known) return [`the rules of the HA manager are unknown (${ha.rules.why})`];
+  if (!ha.rules.known) return [`the HA rules could not be read (${ha.rules.why})`];
   const sid = getHaServiceId(guest);
   return ha.rules.value.filter((rule) => rule.services.includes(sid)).flatMap((rule) => findRuleViolations(rule, sid, target, ha));
 }
@@ -66,7 +66,7 @@ function findRuleViolations(rule: HaRule, sid: string, target: string, ha: Activ
   if (rule.affinity === 'negative')
     return partners
       .filter(({ on }) => on === target)
-      .map((partner) => `the HA rule ${rule.id} keeps it apart from ${partner.sid}, which is there`);
+      .map((partner) => `the HA rule ${rule.id} keeps it apart from ${partner.sid}, which runs on that node`);
   // Services that the affinity rule ties to this guest migrate along with it if they are on the same node, so they do not block the
   // migration.
   return partners

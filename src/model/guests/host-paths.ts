@@ -108,7 +108,8 @@ function existsOnNode(node: NodeFacts | undefined, name: string): boolean | unde
 
 function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target: NodeFacts, cluster: ClusterState): string | undefined {
   const row = findPathStorage(target.name, path, cluster);
-  if (row?.shared === true) return row.available ? undefined : `storage ${row.storage} with its ${path} (${key}) is not available there`;
+  if (row?.shared === true)
+    return row.available ? undefined : `storage ${row.storage} with its ${path} (${key}) is not available on that node`;
   const result = findNodeFile(target, path);
   if (result?.known !== true)
     return optional === true

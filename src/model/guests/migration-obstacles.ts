@@ -47,7 +47,7 @@ export function findMigrationObstacles(
   cluster: ClusterState,
   options: MigrationCheckOptions = {},
 ): readonly string[] {
-  if (target === guest.node) return ['the guest is there already'];
+  if (target === guest.node) return ['the guest is already on that node'];
   const node = cluster.nodes.find((candidate) => candidate.name === target);
   if (node === undefined) return ['there is no such node'];
   return [
@@ -80,7 +80,7 @@ export function findCompatibilityObstacles(
 /** Lists the reasons why the node cannot accept any guests right now. */
 export function findTargetNodeObstacles(node: NodeFacts, cluster: ClusterState, options: MigrationCheckOptions = {}): readonly string[] {
   if (!node.online) return ['it is offline'];
-  if (!node.host.answered) return [`it does not answer over ssh (${node.host.why})`];
+  if (!node.host.answered) return [`it is unreachable over SSH (${node.host.why})`];
   const { hold } = node.host.facts;
   if (!hold.known) return [`cannot check whether it is on hold (${hold.why})`];
   if (hold.value !== 'none') return [`it is on hold (${hold.value.path})`];
@@ -96,7 +96,7 @@ export function findTargetNodeObstacles(node: NodeFacts, cluster: ClusterState, 
 /** Proxmox VE refuses a migration unless the target has exactly one address in the migration network. */
 function checkMigrationNetwork({ addresses }: HostFacts, { migrationNetwork }: ClusterState): string | undefined {
   if (migrationNetwork === undefined || addresses === undefined) return undefined;
-  if (!addresses.known) return `it is unknown whether it has an address in the migration network ${migrationNetwork} (${addresses.why})`;
+  if (!addresses.known) return `cannot determine whether it has an address in the migration network ${migrationNetwork} (${addresses.why})`;
   const onTarget = filterAddressesInNetwork(migrationNetwork, addresses.value);
   if (onTarget === undefined) return `the migration network ${migrationNetwork} in datacenter.cfg is not a valid network`;
   if (onTarget.length === 1) return undefined;
@@ -120,11 +120,11 @@ export function findReasonsGuestCannotMove(
   if (!guest.config.known) return [...reasons, `its config is unknown (${guest.config.why})`];
   const { volumes, heldImages = [] } = guest.config.value;
   const pins = listPinningDevices(guest, guest.config.value, cluster, options);
-  if (pins.length > 0) reasons.push(`it uses devices of its node (${pins.join(', ')})`);
+  if (pins.length > 0) reasons.push(`it uses passed-through host devices (${pins.join(', ')})`);
   for (const volume of volumes) {
     if (volume.declaredShared) continue;
     if (volume.use === 'iso' && volume.storage === undefined) reasons.push(`${volume.key} is the physical CD drive of its node`);
-    else if (volume.storage === undefined) reasons.push(`${volume.key} is ${volume.volume} on its node, not declared shared`);
+    else if (volume.storage === undefined) reasons.push(`${volume.key} is ${volume.volume} on its node, which is not marked as shared`);
     else if (volume.use === 'iso' && !isOnSharedStorage(volume, guest.node, cluster.storages))
       reasons.push(`${volume.key} is the image ${volume.volume} on local storage`);
   }
@@ -228,8 +228,8 @@ function findStorageObstacles(guest: GuestFacts, target: string, cluster: Cluste
   const rows = indexStoragesByNode(cluster.storages.value);
   return listConfigStorages(config.value).flatMap((id) => {
     const row = rows.get(`${target}/${id}`);
-    if (row === undefined) return [`storage ${id} is not enabled there`];
-    return row.available ? [] : [`storage ${id} is not available there`];
+    if (row === undefined) return [`storage ${id} is not enabled on that node`];
+    return row.available ? [] : [`storage ${id} is not available on that node`];
   });
 }
 
@@ -337,7 +337,7 @@ function findMachineVersionObstacles(guest: GuestFacts, to: HostFacts): readonly
   const onTarget = getQemuVersion(to);
   if (machine === undefined || wanted === undefined || onTarget === undefined) return [];
   return compareVersions(getUpstreamVersion(onTarget), wanted) < 0
-    ? [`its machine version is ${machine}, and QEMU there is ${onTarget}`]
+    ? [`its machine version is ${machine}, but that node only has QEMU ${onTarget}`]
     : [];
 }
 

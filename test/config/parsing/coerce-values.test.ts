@@ -173,13 +173,17 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
     'none',
     "certificates.web.files.reload must be a program and its arguments; to run nothing, write ['true']",
   ],
-  ['ca: 113', 'ca: letsencrypt', 'certificates.web.ca names a public CA, but must be the machine that runs your own CA: write ca: 113'],
+  [
+    'ca: 113',
+    'ca: letsencrypt',
+    'certificates.web.ca must be the machine that runs your own CA, such as ca: 113; public CAs are not supported',
+  ],
   [
     'ca: 113',
     'ca: 192.0.2.7',
     'certificates.web.ca is not the name of a machine: add it to machines, `NAME: { kind: linux, host: 192.0.2.7 }`, and write NAME here',
   ],
-  ['[nas, 110, pve1]', 'all', 'exporters.node.on must name each machine: [pve1, nas, 110]'],
+  ['[nas, 110, pve1]', 'all', 'exporters.node.on must list the machines by name or VMID, such as [pve1, nas, 110]'],
   [
     'host: 192.0.2.6, port: 2222',
     "host: '192.0.2.6:22', port: 2222",
@@ -204,8 +208,8 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
     'windows: none',
     'windows must be days and times, such as `sat,sun 04:00-08:00` or `mon-fri 22:00-02:00`, not "none"',
   ],
-  ['drain: 90', 'drain: 1,5', 'a comma ends the value of drain: put several values in [ ], and a value with a comma in quotes'],
-  ['copied_disks_gib: 2048', 'copied_disks_gib: 2.048', '2.048 could be 2.048 or 2048: write it without a point'],
+  ['drain: 90', 'drain: 1,5', 'a comma ends the value of drain: put a list of values in [ ], or quote a value that contains a comma'],
+  ['copied_disks_gib: 2048', 'copied_disks_gib: 2.048', '2.048 could be 2.048 or 2048: write the number without a dot'],
 ];
 for (const [plain, other, problem] of told)
   test(`${JSON.stringify(other.trim())} must be told with what to write`, () => {

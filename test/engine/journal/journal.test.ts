@@ -62,7 +62,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   [
     'a line of another version',
     (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":1', '"v":2') : line)),
-    /line 2 has version 2, this proxroll reads version 1/,
+    /line 2 has version 2, but this proxroll only reads version 1/,
   ],
   ['no beginning', () => [], /it has no first entry/],
 ];

@@ -84,8 +84,8 @@ test('names the guest that restarts twice for the others', () => {
   assert.deepEqual(
     schedule([{ ...first, note: 'it gets the agent' }, second, container(122, ['libc6=2'], underHa)]).map(({ note }) => note),
     [
-      'it gets the agent; restarts twice: before the nodes, to verify its update before other guests get it, and with its node',
-      'patched before the nodes, whose turn restarts it anyway',
+      'it gets the agent; restarts twice: first to test its update before other guests get it, and again when its node reboots',
+      'patched before the nodes, because patching its node restarts it anyway',
       'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
     ],
   );
@@ -94,15 +94,23 @@ test('names the guest that restarts twice for the others', () => {
 const withSnapshot = 'look snapshot upgrade restart prove';
 const exceptions: readonly (readonly [because: string, machine: PlannedMachine, way: EvacuationMethod])[] = [
   ['others need it', container(120, [], restarting, { alone: true }), 'shutdown'],
-  ['a rollback has to follow its snapshot promptly', container(120, [], withSnapshot, { mayRollBack: true }), 'shutdown'],
-  ['a snapshot may keep it from moving', container(120, [], withSnapshot), 'restart-migration'],
-  ['it is offline for its clients until it has restarted', container(120, [], 'look close upgrade restart open prove'), 'shutdown'],
+  [
+    'an automatic rollback is only possible shortly after the snapshot',
+    container(120, [], withSnapshot, { mayRollBack: true }),
+    'shutdown',
+  ],
+  ['its snapshot could prevent its migration', container(120, [], withSnapshot), 'restart-migration'],
+  [
+    'it is unavailable to clients from its upgrade until its restart',
+    container(120, [], 'look close upgrade restart open prove'),
+    'shutdown',
+  ],
 ];
 for (const [because, machine, way] of exceptions)
   test(`patches a guest after the nodes, and says so, when ${because}`, () => {
     const [track] = schedule([machine], way);
     assert.equal(track?.beforeNodes, undefined);
-    assert.equal(track?.note, `restarts twice, with its node and after its upgrade, because ${because}`);
+    assert.equal(track?.note, `restarts twice (when its node reboots and after its own upgrade), because ${because}`);
   });
 
 test('splits the turn of a guest whose snapshot is only kept', () => {

@@ -19,7 +19,7 @@ const answer = { exitCode: 1, stdout: '', stderr: 'no', tookMs: 1 };
 const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
   [failure('unreachable'), /^pve2 does not answer any more, in the middle of x$/, /^check the console of pve2, then: proxroll resume$/],
   [failure('no-answer'), /^pve2 does not answer any more, /, /^check the console of pve2, /],
-  [failure('login'), /^pve2 refuses the SSH login, /, /journalctl -u ssh/],
+  [failure('login'), /^pve2 refused the SSH login, /, /journalctl -u ssh/],
   [failure('host-key'), /^pve2 presents an SSH host key that the cluster does not know, /, /^verify that it is the right machine; /],
   [new CommandFailedError('pve2', ['true'], answer), /^a command failed on pve2, /, /^run it by hand on pve2 /],
   [new UnreadableStateError('pve2: nothing'), /^pve2 returned an unexpected response, /, /^check pve2, then: proxroll resume$/],
@@ -40,7 +40,7 @@ test('warns about an unreachable node within a minute, but not about a brief int
     type: 'warned',
     subject: 'pve2',
     what: 'pve2 does not answer any more, in the middle of x',
-    next: 'check the console of pve2; the run waits up to 10 min more, then it pauses',
+    next: 'check the console of pve2; the run will wait up to 10 min more, then it pauses',
   });
   assert.equal(createUnresponsiveHostWarning(new UnreadableStateError('pve2: nothing'), 600_000, 600_000, ''), undefined);
 });

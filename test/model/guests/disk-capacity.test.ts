@@ -28,7 +28,7 @@ const cases: readonly [obligation: string, there: StorageFacts, options: DiskCap
     'space that nobody tells of is not taken for free',
     (({ room: _room, ...silent }) => silent)(storage('pve2', 'thin')),
     copied,
-    ['the free space of storage thin there is unknown (pve2 does not report it)'],
+    ['the free space of storage thin on that node is unknown (pve2 does not report it)'],
   ],
   [
     'the HA manager copies disks too',

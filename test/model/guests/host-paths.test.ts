@@ -101,7 +101,7 @@ const rows: readonly (readonly [
         storage(name, 'nas', { shared: true, available: name === 'pve1' }),
       ]),
     }),
-    /storage nas with its nas:snippets\/hook.sh \(hookscript\) is not available there/,
+    /storage nas with its nas:snippets\/hook.sh \(hookscript\) is not available on that node/,
   ],
   [
     'texts for cloud-init are nothing to a VM that runs on',

@@ -1,4 +1,4 @@
-intent: A guest must not be shut down for its NAS while it serves the disks of a running guest
+intent: A guest must not be shut down for its NAS while it provides the storage for a running guest
 world: three-nodes
 due: []
 storages: { nas: { type: nfs, server: 192.0.2.5 }, tank: { type: nfs, served-by: 110 } }

@@ -119,7 +119,7 @@ function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<s
         if (names.length === 0) return [];
         switch (key) {
           case 'unavailable_storages':
-            return [`storage ${names.join(', ')} is not available there`];
+            return [`storage ${names.join(', ')} is not available on that node`];
           case 'unavailable-resources':
             return [`the node has no device for the resource mapping of ${names.join(', ')}`];
           case 'blocking-ha-resources':

@@ -101,5 +101,7 @@ function listDiskObjections(
   const copied =
     isLiveMigration(method, guest) && isGuestReplicated(guest) ? disks.filter(({ volume }) => unreplicated.has(volume)) : disks;
   const bytes = copied.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0);
-  return bytes <= limit * gib ? images : [...images, `its local disks total ${formatBytes(bytes)}, and the copy limit is ${limit} GiB`];
+  return bytes <= limit * gib
+    ? images
+    : [...images, `its local disks total ${formatBytes(bytes)}, which exceeds the copy limit of ${limit} GiB`];
 }

@@ -91,7 +91,7 @@ export function listMigrationTargets(
 
 export type MigrationTargetChoice = { readonly node: string } | { readonly refused: readonly string[] };
 
-/** Returns the best target for the guest now, or one reason for each node, such as `pve2: storage nfs is not available there`. */
+/** Returns the best target for the guest now, or one reason for each node, such as `pve2: storage nfs is not available on that node`. */
 export function chooseMigrationTarget(
   guest: GuestFacts,
   cluster: ClusterState,

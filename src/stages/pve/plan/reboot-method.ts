@@ -71,7 +71,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
     if (result?.known === false) return result.why;
   if (isLockedDown.known && isLockedDown.value) return 'Secure Boot does not allow kexec';
   if (isKexecOff.known && isKexecOff.value) return 'kexec is disabled (kernel.kexec_load_disabled)';
-  if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be switched off';
+  if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be disabled';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
     return 'the node boots with GRUB from EFI partitions that each have their own boot menu';
   const changed =

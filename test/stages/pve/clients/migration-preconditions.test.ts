@@ -66,7 +66,7 @@ const judged: readonly (readonly [
     'a storage that a node lacks is against that node alone',
     'migrate-precond-109-storage-restricted-running',
     'live-migration',
-    { byNode: { pve3: ['storage onlypve12 is not available there'] } },
+    { byNode: { pve3: ['storage onlypve12 is not available on that node'] } },
   ],
   [
     'a mapping that a node lacks is against it',
@@ -139,7 +139,7 @@ const spoken: readonly (readonly [obligation: string, answer: object, way: Evacu
     'disks that are larger than what may be copied are refused',
     { local_disks: [{ volid: 'local:a', size: 101 * gib, cdrom: 0 }] },
     'disk-migration',
-    { everywhere: ['its local disks total 101 GiB, and the copy limit is 100 GiB'] },
+    { everywhere: ['its local disks total 101 GiB, which exceeds the copy limit of 100 GiB'] },
   ],
   [
     'cloud-init and TPM state come along unasked',

@@ -178,7 +178,7 @@ test('a guest that may go nowhere is homeless and takes no room from the others'
   const { unplaceable, placed, lackingMemory } = placeGuests([pinned, vm(102, 'pve1', 8)], where, noReserve);
   assert.deepEqual(
     unplaceable.map(({ guest: { vmid }, refused }) => [vmid, refused]),
-    [[101, ['pve2: it uses devices of its node (hostpci0)']]],
+    [[101, ['pve2: it uses passed-through host devices (hostpci0)']]],
   );
   assert.deepEqual(placed, [{ vmid: 102, node: 'pve2' }]);
   assert.deepEqual(lackingMemory, []);

@@ -137,7 +137,7 @@ test('lists displaced guests and outdated QEMU processes in the text, HTML and J
   for (const text of [formatRunReport(report, { width: 200, colour: false }), renderHtmlReport(report)]) {
     assert.match(text, /Guests that need attention/);
     assert.match(text, /vm 101 \(web\)[\s\S]*on pve2 and not on pve1: pve1: it is on hold/);
-    assert.match(text, /vm 103 \(mail\)[\s\S]*with the old QEMU/);
+    assert.match(text, /vm 103 \(mail\)[\s\S]*still running the old QEMU/);
     assert.match(text, /pve4: no route/);
   }
 });

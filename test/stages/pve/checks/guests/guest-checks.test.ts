@@ -268,7 +268,7 @@ testCheck('guest-moves', [
   [
     'the reasons of each target are told',
     { snapshot: sanOnPve1 },
-    ['blocker', /pve2: storage san is not enabled there\. pve3: storage san is not enabled there/],
+    ['blocker', /pve2: storage san is not enabled on that node\. pve3: storage san is not enabled on that node/],
   ],
   [
     'a guest with disks on local storage stops the run, because they are not copied unasked',
@@ -320,17 +320,17 @@ testCheck('guest-moves', [
   [
     'an old replica is none to rely on',
     replicated([replica('pve2', 7200), replica('pve3')]),
-    ['blocker', /pve2: its replica there is 2 h old, but the limit is 60 min/, /on pve1: pvesr status/],
+    ['blocker', /pve2: its replica on that node is 2 h old, but the limit is 60 min/, /on pve1: pvesr status/],
   ],
   [
     'nor is one that is switched off',
     replicated([{ ...replica('pve2'), switchedOff: true }, replica('pve3')]),
-    ['blocker', /pve2: its replica there is out of date/],
+    ['blocker', /pve2: its replica on that node is out of date/],
   ],
   [
     'nor is one that was never synced',
     replicated([{ target: 'pve2', lastSyncS: knownValue(0) }, replica('pve3')]),
-    ['blocker', /pve2: its replica there was never synced/],
+    ['blocker', /pve2: its replica on that node was never synced/],
   ],
   [
     'replicas of which nothing is known stop the run',
