@@ -1,36 +1,11 @@
 /** Holds in-memory state for a run. It is not journaled, so a process that resumes the run starts without it. */
-import type { RunContext } from './run-context.ts';
+import type { ProgressByStep } from '../model/run/progress.ts';
 
-/** Creates an accessor for a value that is initialized once per run and process. */
-export function createPerRunState<T>(create: () => T): (context: Pick<RunContext, 'hosts'>) => T {
-  const cache = new WeakMap<RunContext['hosts'], T>();
-  return ({ hosts }) => {
-    const value = cache.get(hosts) ?? create();
-    cache.set(hosts, value);
-    return value;
-  };
-}
-
-/** The maximum age of a cached query result. It is just long enough to write a journal entry and run one query on the local node. */
-export const maxStepCacheAgeMs = 100;
-
-/** Caches a result that was read just before a step was journaled, so that the step's first attempt can reuse it. */
-export class SingleUseStepCache<T> {
-  readonly #kept = new WeakMap<RunContext, { readonly step: string; readonly answer: T; readonly atMs: number }>();
-
-  put(step: string, answer: T, context: RunContext): T {
-    this.#kept.set(context, { step, answer, atMs: context.runtime.ports.clock.elapsed() });
-    return answer;
-  }
-
-  /**
-   * Returns and removes the cached result, or runs the query if there is none. A result is used only once, because a retry needs fresh
-   * data.
-   */
-  async takeOrQuery(step: string, context: RunContext, query: () => Promise<T>): Promise<T> {
-    const cache = this.#kept.get(context);
-    this.#kept.delete(context);
-    const isFresh = cache?.step === step && context.runtime.ports.clock.elapsed() - cache.atMs <= maxStepCacheAgeMs;
-    return isFresh ? cache.answer : await query();
-  }
+/**
+ * The engine does not know the stages, so each stage adds its own fields to this interface with `declare module`. A field is created on
+ * first use.
+ */
+export interface PerRunState {
+  /** The contents of the progress file, which all machines that are patched concurrently share. */
+  stepProgress?: Promise<{ now: ProgressByStep }>;
 }

@@ -9,6 +9,7 @@ import type { HostRegistry } from './host-registry.ts';
 import type { Journal } from './journal/journal.ts';
 import type { RunState } from './journal/run-state.ts';
 import { readControlRequest, type ControlRequest } from './lifecycle/control-requests.ts';
+import type { PerRunState } from './per-run-state.ts';
 import type { Runtime } from './runtime.ts';
 import type { RemoteWorkWatches } from './steps/waiting.ts';
 
@@ -18,6 +19,7 @@ export interface RunContext {
   readonly hosts: HostRegistry;
   /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
   readonly watches: RemoteWorkWatches;
+  readonly perRun: PerRunState;
   readonly state: () => RunState;
   /** Appends an event to the journal, and resolves once it is on disk. */
   readonly record: (event: RunEvent) => Promise<void>;
@@ -65,6 +67,7 @@ export function createRunContext(
     runtime,
     hosts,
     watches: new Map(),
+    perRun: {},
     stop,
     state: () => journal.state,
     record: async (event) => {

@@ -8,16 +8,12 @@ function getProgressPath(run: string): string {
   return `runs/${run}/doing.json`;
 }
 
-/** The progress is cached per run, because machines that are patched concurrently share one file. */
-const progressByRun = new WeakMap<RunContext, Promise<{ now: ProgressByStep }>>();
-
 /** Saves a step's apt progress to the run's progress file, unless the progress is unchanged. */
 export async function saveStepProgress(id: StepId, progress: AptProgress, context: RunContext): Promise<void> {
   const { clock, store } = context.runtime.ports;
   const { run, steps } = context.state();
-  const loading = progressByRun.get(context) ?? readStepProgress(store, run).then((now) => ({ now }));
-  progressByRun.set(context, loading);
-  const cache = await loading;
+  context.perRun.stepProgress ??= readStepProgress(store, run).then((now) => ({ now }));
+  const cache = await context.perRun.stepProgress;
   const before = cache.now[id];
   if (before !== undefined && getProgressKey(before) === getProgressKey(progress)) return;
   const others = Object.entries(cache.now).filter(([other]) => steps.get(other)?.status === 'in-flight');

@@ -25,12 +25,12 @@ import {
   stopWatchingRemoteWork,
   type RemoteWorkWaitResult,
 } from '../../engine/steps/waiting.ts';
+import type { PerRunState } from '../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { isTransientError, unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { saveRunFile } from '../../engine/journal/stored-runs.ts';
 import { ignoreDiskFull } from '../../ports/store.ts';
-import { createPerRunState } from '../../engine/per-run-state.ts';
 
 export type SystemdJobState =
   /** The job was never started, or a reboot has removed its unit. The caller has to find out the result in another way. */
@@ -183,7 +183,15 @@ interface LiveLog {
   readonly fetchedAtMs: number;
 }
 
-const getLiveLogs = createPerRunState(() => new Map<string, LiveLog>());
+declare module '../../engine/per-run-state.ts' {
+  interface PerRunState {
+    liveJobLogs?: Map<string, LiveLog>;
+  }
+}
+
+function getLiveLogs({ perRun }: RunContext): NonNullable<PerRunState['liveJobLogs']> {
+  return (perRun.liveJobLogs ??= new Map());
+}
 
 /**
  * Builds the query for the job's new log lines. Returns `undefined` if the log was fetched only moments ago, or if the host is a guest,

@@ -24,7 +24,7 @@ import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler } from '../../engine/steps/step-handler.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
-import { SingleUseStepCache } from '../../engine/per-run-state.ts';
+import { SingleUseStepCache } from '../../engine/steps/step-cache.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';

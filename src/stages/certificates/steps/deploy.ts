@@ -4,6 +4,7 @@
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
@@ -12,7 +13,6 @@ import { parseCertificateChain } from '../x509.ts';
 import { getInstalledCertificate, fetchServedCertificates, listServedCertificateMismatches } from '../served-certificates.ts';
 import { defineCertificateStep } from './define-step.ts';
 import { certificateFileQuery, deleteUnusedKeyFiles, unusedKeyFilesQuery } from '../clients/key-files.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /**
  * The state that is saved in the journal before a certificate is installed. `fingerprint` identifies the new certificate, and `before`
@@ -101,8 +101,16 @@ export const deleteUnusedKeysHandler = defineCertificateStep(
   },
 );
 
-/** Maps a step ID to the time at which that step last reloaded its server. */
-const lastReloadMs = createPerRunState(() => new Map<string, number>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** Maps a step ID to the time at which that step last reloaded its server. */
+    lastCertificateReloadMs?: Map<string, number>;
+  }
+}
+
+function getLastReloadTimes({ perRun }: RunContext): NonNullable<PerRunState['lastCertificateReloadMs']> {
+  return (perRun.lastCertificateReloadMs ??= new Map());
+}
 /** After a reload, a server's old processes may go on answering for several seconds. */
 const handoverMs = 15_000;
 
@@ -120,13 +128,13 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
     run: async ({ context, target, step }, { fingerprint }) => {
       const { net, clock } = context.runtime.ports;
       if (listServedCertificateMismatches(await fetchServedCertificates(target, net), fingerprint).length > 0) await target.reload();
-      lastReloadMs(context).set(step.id, clock.elapsed());
+      getLastReloadTimes(context).set(step.id, clock.elapsed());
     },
     satisfied: async ({ context, target, step }, { fingerprint, first }) => {
       const { net, clock } = context.runtime.ports;
       const mismatches = listServedCertificateMismatches(await fetchServedCertificates(target, net), fingerprint);
       if (target.names.length > 0 && mismatches.length === 0) return { yes: true, detail: target.names.join(', ') };
-      const waitedMs = clock.elapsed() - (lastReloadMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
+      const waitedMs = clock.elapsed() - (getLastReloadTimes(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
       if (waitedMs < handoverMs && target.names.length > 0) return { yes: false, seen: mismatches.join('; ') };
       // If this is the server's first certificate, the server may not be configured to use it yet. That is a warning and not a failure.
       if (target.names.length > 0 && !(first && mismatches.length === target.names.length))

@@ -4,6 +4,7 @@ import { unitLogQuery } from '../../../clients/linux/systemd.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getPrometheusConfig } from '../../../config/sections/exporters.ts';
@@ -16,7 +17,6 @@ import {
   type ExporterEndpoint,
 } from '../scrape-status.ts';
 import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
 /** Verification gives up once it has seen the same problem for this long, because the problem is then unlikely to go away. */
@@ -24,12 +24,20 @@ const giveUpAfterMs = 60_000;
 /** The exporter has to keep working for this long, because a service may crash right after it starts. */
 const stableForMs = 5_000;
 
-/** Stores each verification step's latest result, and the time at which that result first appeared, by step ID. */
-const lastObservations = createPerRunState(() => new Map<string, { readonly what: string; readonly sinceMs: number }>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** Stores each verification step's latest result, and the time at which that result first appeared, by step ID. */
+    exporterObservations?: Map<string, { readonly what: string; readonly sinceMs: number }>;
+  }
+}
+
+function getLastObservations({ perRun }: RunContext): NonNullable<PerRunState['exporterObservations']> {
+  return (perRun.exporterObservations ??= new Map());
+}
 
 function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {
   const nowMs = context.runtime.ports.clock.elapsed();
-  const observations = lastObservations(context);
+  const observations = getLastObservations(context);
   const last = observations.get(id);
   if (last?.what === what) return nowMs - last.sinceMs;
   observations.set(id, { what, sinceMs: nowMs });

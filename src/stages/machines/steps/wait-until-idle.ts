@@ -4,9 +4,9 @@
  */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
@@ -14,8 +14,16 @@ import { getStorageServerDriver, type StorageServerActivity } from '../server-dr
 const idleIntervalMs = 60_000;
 const idleOnceMessage = 'the server is idle; checking again in a minute';
 
-/** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
-const firstIdleObservations = createPerRunState(() => new Map<string, StorageServerActivity & { readonly atMs: number }>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
+    firstIdleObservations?: Map<string, StorageServerActivity & { readonly atMs: number }>;
+  }
+}
+
+function getFirstIdleObservations({ perRun }: RunContext): NonNullable<PerRunState['firstIdleObservations']> {
+  return (perRun.firstIdleObservations ??= new Map());
+}
 
 /**
  * Estimates the longest time that patching the machine may take. The estimate doubles each step's usual duration, because 95 % of steps
@@ -71,7 +79,7 @@ export const waitForIdleServerHandler = defineMachineStep(
     run: () => Promise.resolve(),
     probe: async (step, _memo, context) => {
       const { clock } = context.runtime.ports;
-      const observations = firstIdleObservations(context);
+      const observations = getFirstIdleObservations(context);
       const usage = ignoreDependentGuests(await readUsage(step, context), step, context);
       const first = observations.get(step.id);
       observations.set(step.id, { ...usage, atMs: clock.elapsed() });

@@ -5,6 +5,7 @@ import { assessMachineDowntime } from '../../../gates/disruption.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
@@ -13,7 +14,6 @@ import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
 import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { type ExtraMachineBaselineChecks, readBaseline, type MachineBaseline } from './read-baseline.ts';
 import { type MachineBaselineDifference, diffMachineBaselines } from './baseline-diff.ts';
 
@@ -77,11 +77,19 @@ const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
     },
   );
 
-/**
- * Stores the problems that each verification step last saw, and when it first saw them. A healthy result must persist for a while, because
- * a service may crash right after it starts. If the same problems persist for long enough, the step stops waiting.
- */
-const lastObservations = createPerRunState(() => new Map<string, { readonly worse: string; readonly sinceMs: number }>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /**
+     * Stores the problems that each verification step last saw, and when it first saw them. A healthy result must persist for a while, because
+     * a service may crash right after it starts. If the same problems persist for long enough, the step stops waiting.
+     */
+    baselineObservations?: Map<string, { readonly worse: string; readonly sinceMs: number }>;
+  }
+}
+
+function getLastObservations({ perRun }: RunContext): NonNullable<PerRunState['baselineObservations']> {
+  return (perRun.baselineObservations ??= new Map());
+}
 const stableForMs = 10_000;
 /**
  * How long to wait for missing items to come back. Ports and containers get more time, because they may come up later than their service.
@@ -128,7 +136,7 @@ const compareWithBaseline = (extra: ExtraMachineBaselineChecks, onDifference: On
         const difference = diffMachineBaselines(before, current, extra.missing);
         const damage = describeDamage(difference);
         const isDown = (before['services'] ?? []).some((name) => current['services']?.includes(name) === false);
-        const observations = lastObservations(context);
+        const observations = getLastObservations(context);
         // The key includes the step's start time, so that the check after a rollback gets the full timeout again.
         const begun = steps.get(step.id);
         const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;

@@ -18,11 +18,11 @@ import type { GuestOperation } from '../../../model/run/event.ts';
 import { type GuestFacts, formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import type { Argv } from '../../../ports/shell.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 
 /** How long a guest gets to shut down, unless its own configuration sets a longer timeout. A guest that takes longer is never killed. */
@@ -151,7 +151,15 @@ interface WatchedOperation {
   cancelled?: string;
 }
 
-const getWatchedOperations = createPerRunState(() => new Map<string, WatchedOperation>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    watchedGuestOperations?: Map<string, WatchedOperation>;
+  }
+}
+
+function getWatchedOperations({ perRun }: RunContext): NonNullable<PerRunState['watchedGuestOperations']> {
+  return (perRun.watchedGuestOperations ??= new Map());
+}
 
 /**
  * Checks whether a running operation must be cancelled because it has timed out or its target node is dead.

@@ -9,11 +9,11 @@ import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { sleepUntilRemoteWorkEnds, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import {
   createUnresponsiveHostWarning,
   createUnresponsiveHostPause,
@@ -58,8 +58,16 @@ export function createGuestMoverState<S extends Step>(step: S, context: RunConte
   };
 }
 
-/** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
-export const getMigrationResultsByStep = createPerRunState(() => new Map<StepId, StepProbeResult>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
+    migrationResults?: Map<StepId, StepProbeResult>;
+  }
+}
+
+export function getMigrationResultsByStep({ perRun }: RunContext): NonNullable<PerRunState['migrationResults']> {
+  return (perRun.migrationResults ??= new Map());
+}
 
 export type GuestMoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
 

@@ -7,9 +7,9 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationNeedsTargetNode, isHaManagedGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { listMigrationObjections, type MigrationPreconditions } from '../placement/preconditions.ts';
 import {
   supportsMigrationPreconditions,
@@ -23,10 +23,16 @@ export interface MigrationPreconditionCache {
   readonly answers: Map<number, MigrationPreconditions | 'unavailable'>;
 }
 
-/** Holds the migration preconditions that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
-const getPrefetchedCaches = createPerRunState(
-  () => new Map<string, { readonly atMs: number; readonly preconditions: MigrationPreconditionCache }>(),
-);
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** Holds the migration preconditions that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
+    prefetchedPreconditions?: Map<string, { readonly atMs: number; readonly preconditions: MigrationPreconditionCache }>;
+  }
+}
+
+function getPrefetchedCaches({ perRun }: RunContext): NonNullable<PerRunState['prefetchedPreconditions']> {
+  return (perRun.prefetchedPreconditions ??= new Map());
+}
 /**
  * Migration preconditions that were prefetched before a drain expire after this time. Those fetched during a drain stay valid until the
  * drain ends, even if it takes hours.

@@ -8,9 +8,9 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { type MaintenanceOffStep, type MaintenanceOnStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { observeHa } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -85,13 +85,19 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   ),
 };
 
-/**
- * Holds the last HA maintenance request that this process sent for each node, and its monotonic time. The last request determines the
- * outcome, because the HA manager processes requests in order.
- */
-const getLastMaintenanceRequests = createPerRunState(
-  () => new Map<string, { readonly wanted: 'enable' | 'disable'; readonly atMs: number }>(),
-);
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /**
+     * Holds the last HA maintenance request that this process sent for each node, and its monotonic time. The last request determines the
+     * outcome, because the HA manager processes requests in order.
+     */
+    lastMaintenanceRequests?: Map<string, { readonly wanted: 'enable' | 'disable'; readonly atMs: number }>;
+  }
+}
+
+function getLastMaintenanceRequests({ perRun }: RunContext): NonNullable<PerRunState['lastMaintenanceRequests']> {
+  return (perRun.lastMaintenanceRequests ??= new Map());
+}
 
 async function sendMaintenanceRequest(node: string, wanted: 'enable' | 'disable', context: RunContext): Promise<void> {
   const atMs = context.runtime.ports.clock.elapsed();

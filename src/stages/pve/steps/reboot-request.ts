@@ -5,9 +5,9 @@ import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { FastRebootMethod, RebootStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
 
 /**
@@ -69,7 +69,15 @@ interface PendingReboot {
   checkedAtMs: number;
 }
 
-const getPendingReboots = createPerRunState(() => new Map<string, PendingReboot>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    pendingReboots?: Map<string, PendingReboot>;
+  }
+}
+
+function getPendingReboots({ perRun }: RunContext): NonNullable<PerRunState['pendingReboots']> {
+  return (perRun.pendingReboots ??= new Map());
+}
 
 function createPendingReboot({ runtime: observed }: RunContext): PendingReboot {
   const now = observed.ports.clock.elapsed();

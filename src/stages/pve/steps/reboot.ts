@@ -26,7 +26,7 @@ import { getHostShell, getLocalShell, type RunContext } from '../../../engine/ru
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
-import { SingleUseStepCache, maxStepCacheAgeMs } from '../../../engine/per-run-state.ts';
+import { SingleUseStepCache, maxStepCacheAgeMs } from '../../../engine/steps/step-cache.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildOldKernelPause, renewKernelTrial, findKernelTrial } from './kernel-trial.ts';

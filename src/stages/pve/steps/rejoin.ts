@@ -17,9 +17,9 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { RejoinStep, StepId } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { observeHa } from '../discovery/observe-guests.ts';
 import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
 import { updateQuickBootEligibility, findQuickBootRecoveryAdvice } from './quick-boot.ts';
@@ -125,13 +125,19 @@ function isBroadcastWaitOver({ id }: RejoinStep, context: RunContext): boolean {
   return step?.status !== 'in-flight' || context.runtime.ports.clock.now() - step.startedAtMs >= broadcastWaitMs;
 }
 
-/**
- * For each step that is only waiting for its node's next pvestatd broadcast, holds the broadcast last seen and the step's last check
- * result.
- */
-const getBroadcastWaits = createPerRunState(
-  () => new Map<StepId, { readonly broadcast: QueryResult<PvestatdClusterStatus>; readonly answer: StepProbeResult }>(),
-);
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /**
+     * For each step that is only waiting for its node's next pvestatd broadcast, holds the broadcast last seen and the step's last check
+     * result.
+     */
+    broadcastWaits?: Map<StepId, { readonly broadcast: QueryResult<PvestatdClusterStatus>; readonly answer: StepProbeResult }>;
+  }
+}
+
+function getBroadcastWaits({ perRun }: RunContext): NonNullable<PerRunState['broadcastWaits']> {
+  return (perRun.broadcastWaits ??= new Map());
+}
 
 /**
  * Returns the step's previous check result if no node has broadcast a new status since then. This avoids repeating all the other health

@@ -3,6 +3,7 @@ import { assessMachineDowntime, type MachineDependency } from '../../../gates/di
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
@@ -12,7 +13,6 @@ import { assessDeviceOutage } from '../outage-impact.ts';
 import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
 import { getUnifiControllerForStep, pauseIfControllerRefuses } from './device-access.ts';
 import { fetchLastControllerBackupMs, createControllerBackup } from '../clients/site-api.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /** The clocks of two devices may differ by this much. */
 const clockSkewS = 30;
@@ -75,11 +75,19 @@ export async function assertDeviceRestartSafe(step: MachineStep, context: RunCon
 
 const maxBackupAgeMs = 24 * 3_600_000;
 
-/**
- * The IDs of the steps for which this proxroll process has created a controller backup. After a restart of proxroll the backup is simply
- * made again.
- */
-const stepsWithBackup = createPerRunState(() => new Set<string>());
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /**
+     * The IDs of the steps for which this proxroll process has created a controller backup. After a restart of proxroll the backup is simply
+     * made again.
+     */
+    stepsWithUnifiBackup?: Set<string>;
+  }
+}
+
+function getStepsWithBackup({ perRun }: RunContext): NonNullable<PerRunState['stepsWithUnifiBackup']> {
+  return (perRun.stepsWithUnifiBackup ??= new Set());
+}
 
 async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {
   const lastMs = await pauseIfControllerRefuses(step, fetchLastControllerBackupMs(getUnifiControllerForStep(step, context).controller));
@@ -101,10 +109,10 @@ export const backUpUnifiControllerHandler: MachineStepHandler = {
   run: async (step, _memo, context) => {
     if (await hasRecentBackup(step, context)) return;
     await pauseIfControllerRefuses(step, createControllerBackup(getUnifiControllerForStep(step, context).controller));
-    stepsWithBackup(context).add(step.id);
+    getStepsWithBackup(context).add(step.id);
   },
   probe: async (step, _memo, context) =>
-    stepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
+    getStepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
       : { yes: false, seen: 'the newest backup is more than a day old', again: true },
   onTimeout: ({ node, device }, seen) => ({

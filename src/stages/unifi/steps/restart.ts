@@ -17,7 +17,6 @@ import { isTransientError, UnreadableStateError } from '../../../engine/steps/tr
 import { getStepLimits } from '../../../engine/steps/step-limits.ts';
 import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
-import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -49,7 +48,15 @@ interface SentCommands {
   readonly overSsh: Set<string>;
 }
 
-const getSentCommands = createPerRunState((): SentCommands => ({ begun: new Set(), accepted: new Map(), overSsh: new Set() }));
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    sentUnifiCommands?: SentCommands;
+  }
+}
+
+function getSentCommands({ perRun }: RunContext): SentCommands {
+  return (perRun.sentUnifiCommands ??= { begun: new Set(), accepted: new Map(), overSsh: new Set() });
+}
 
 export const restartUnifiDeviceHandler: MachineStepHandler = {
   traits: {
