@@ -123,7 +123,7 @@ function findUnexpectedBoots({ record }: LabCluster, { boots }: RunEvidence): st
 function findInterruptedVms({ world }: ClusterFixture, unplugged: string | undefined): string[] {
   return world.guests.all.flatMap((guest) => {
     if (guest.kind === 'lxc') return [];
-    const unexpected = guest.interruptions.filter(({ why }) => !(unplugged !== undefined && why === 'its node lost power'));
+    const unexpected = guest.interruptions.filter(({ cause }) => !(unplugged !== undefined && cause === 'power-loss'));
     return unexpected.map(({ why }) => `${guest.title}: ${why}`);
   });
 }

@@ -44,7 +44,7 @@ export const operatorFaults = {
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       requestHaStop(guest, world);
-      void world.guests.shutdown(guest, world.node(guest.node), 180_000, 'it was stopped by hand');
+      void world.guests.shutdown(guest, world.node(guest.node), 180_000, 'operator');
     },
   }),
   killsGuest: (vmid: number): Fault => ({
@@ -52,7 +52,7 @@ export const operatorFaults = {
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       requestHaStop(guest, world);
-      world.guests.halt(guest, 'it was stopped by hand');
+      world.guests.halt(guest, 'operator');
     },
   }),
   startsGuest: (vmid: number): Fault => ({

@@ -2,11 +2,13 @@
 import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
+import type { GuestStopCause } from './stop-causes.ts';
 
 /** `io-error` means that QEMU has paused the VM because a write failed. */
 export type GuestRunState = 'running' | 'stopped' | 'paused' | 'io-error';
 
 export interface GuestInterruption {
+  readonly cause: GuestStopCause;
   readonly atMs: number;
   readonly why: string;
 }

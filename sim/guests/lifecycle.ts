@@ -7,6 +7,7 @@ import { findGuestStartError } from './start-errors.ts';
 import type { SimStorages } from '../cluster/storages.ts';
 import type { SimHosts } from '../world/environment.ts';
 import type { SimTasks } from '../cluster/tasks.ts';
+import { guestStopDescriptions } from './stop-causes.ts';
 
 interface GuestWorld extends SimHosts {
   readonly storages: SimStorages;
@@ -90,7 +91,13 @@ export class SimGuests {
    * @param why The reason that is logged for the interruption.
    * @param force Stops the guest forcibly when the timeout expires.
    */
-  shutdown(guest: SimGuest, node: SimNode, timeoutMs: number, why: string, force = false): Promise<TaskExitStatus> {
+  shutdown(
+    guest: SimGuest,
+    node: SimNode,
+    timeoutMs: number,
+    cause: keyof typeof guestStopDescriptions,
+    force = false,
+  ): Promise<TaskExitStatus> {
     const { world, task } = this.#task(node, guest, guest.kind === 'qemu' ? 'qmshutdown' : 'vzshutdown');
     const takesMs = guest.hangs ? 'never' : (guest.shutdownMs ?? world.latencies.guestShutdownMs);
     const durationMs = takesMs === 'never' ? Number.POSITIVE_INFINITY : world.around('guests', takesMs);
@@ -100,12 +107,12 @@ export class SimGuests {
       world.timers.after(Math.min(durationMs, timeoutMs), () => {
         if (task.status !== undefined) return resolve(task.status);
         const late = durationMs > timeoutMs;
-        if (guest.node === node.name && (!late || force)) this.halt(guest, why);
+        if (guest.node === node.name && (!late || force)) this.halt(guest, cause);
         // The command has timed out, but the guest continues to shut down, even if it has been moved in the meantime.
         const { starts } = guest;
         if (late && !force && Number.isFinite(durationMs))
           world.timers.after(durationMs - timeoutMs, () => {
-            if (guest.exists && guest.starts === starts) this.halt(guest, why);
+            if (guest.exists && guest.starts === starts) this.halt(guest, cause);
           });
         world.tasks.end(task, late && !force ? 'VM quit/powerdown failed - got timeout' : 'OK');
         resolve(task.status ?? 'OK');
@@ -138,24 +145,26 @@ export class SimGuests {
   }
 
   /** Stops the guest immediately. */
-  halt(guest: SimGuest, why: string): void {
+  halt(guest: SimGuest, cause: keyof typeof guestStopDescriptions): void {
     if (!guest.up) return;
+    const why = guestStopDescriptions[cause];
     guest.heldUntilMs = 0;
     this.#change(guest, 'stopped');
     guest.pid = 0;
     for (const process of guest.inside?.processes ?? []) process.end('power');
     if (guest.inside !== undefined) interruptClientWork(this.#world, guest.inside, 'all', why);
-    guest.interruptions.push({ atMs: this.#world.timers.now(), why });
-    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
+    guest.interruptions.push({ atMs: this.#world.timers.now(), cause, why });
+    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, cause, why });
   }
 
   /** Handles a full storage. QEMU pauses a VM at the failing write, while a container keeps running and loses data. */
   handleStorageFull(guest: SimGuest, storage: string): void {
     if (!guest.up || guest.status === 'io-error') return;
     if (guest.kind === 'qemu') this.#change(guest, 'io-error');
+    const cause = 'storage-full';
     const why = `I/O errors, because ${storage} is full`;
-    guest.interruptions.push({ atMs: this.#world.timers.now(), why });
-    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
+    guest.interruptions.push({ atMs: this.#world.timers.now(), cause, why });
+    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, cause, why });
   }
 
   /** Moves the guest's configuration to another node, together with its process if it is running. */
@@ -173,8 +182,8 @@ export class SimGuests {
   }
 
   /** Stops all guests of a node that has gone down. */
-  nodeDown(node: string, why: string): void {
-    for (const guest of this.on(node)) this.halt(guest, why);
+  nodeDown(node: string, cause: keyof typeof guestStopDescriptions): void {
+    for (const guest of this.on(node)) this.halt(guest, cause);
   }
 
   #change(guest: SimGuest, status: SimGuest['status']): void {

@@ -200,7 +200,7 @@ export class SimMigration {
       return;
     }
     this.#log(`shutdown CT ${guest.vmid}`);
-    void this.#world.guests.shutdown(guest, from, restart.timeoutMs, 'restart migration').then((result) => {
+    void this.#world.guests.shutdown(guest, from, restart.timeoutMs, 'restart-migration').then((result) => {
       if (this.#ended) return;
       if (result === 'OK') {
         this.#shutDown = true;

@@ -70,7 +70,7 @@ export class BootSimulator {
     node.backupTasks = [];
     for (const migration of [...world.migrations]) migration.nodeDown(node.name);
     world.tasks.nodeDown(node.name);
-    world.guests.nodeDown(node.name, how === 'reboot' || how === 'shutdown' ? 'its node went down' : 'its node lost power');
+    world.guests.nodeDown(node.name, how === 'reboot' || how === 'shutdown' ? 'node-down' : 'power-loss');
     interruptDpkg(node.apt);
     node.hung = false;
     node.rebootBlocked = false;
@@ -181,7 +181,7 @@ export class BootSimulator {
     const world = this.#world;
     const { bootId } = node;
     const stopAll = (guests: readonly SimGuest[]) =>
-      Promise.all(guests.map((guest) => world.guests.shutdown(guest, node, 180_000, 'its node was rebooted', true)));
+      Promise.all(guests.map((guest) => world.guests.shutdown(guest, node, 180_000, 'node-reboot', true)));
     // pve-guests first stops the guests that HA does not manage. The LRM then handles its own guests, without a timeout.
     await stopAll(world.guests.upOn(node.name).filter((guest) => !world.ha.manages(guest)));
     await world.ha.beforeShutdown(node);

@@ -11,7 +11,7 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
   const upgraded = new Map<string, readonly string[]>();
   for (const { event, index } of facts) {
     if (event.type === 'guest.runs') down.delete(event.vmid);
-    if (event.type === 'guest.stopped' && event.why === 'it was asked to shut down' && !wasShutDownByOperator(facts, event.node)) {
+    if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node)) {
       const policy = getGuestPolicy({ vmid: event.vmid, tags: getSimGuestTags(event.vmid, world) }, config);
       if (policy === 'shutdown' && !arrivedDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
     }

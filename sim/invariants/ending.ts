@@ -1,5 +1,6 @@
 /** Checks that a finished run reports everything that is down, because nobody would otherwise look for it. */
 import type { RunHistory, TimedJournalEvent } from './history.ts';
+import type { EventPayload } from '../../src/model/run/event.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
@@ -7,8 +8,7 @@ const detectionDelayMs = 60_000;
 export function checkOutagesReported(history: RunHistory): string | undefined {
   for (const [index, entry] of history.journal.entries()) {
     if (entry.event.type !== 'run.finished') continue;
-    const reported = [...entry.event.left, ...(entry.event.after?.elsewhere ?? []).map(({ title, why }) => `${title} ${why}`)];
-    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), reported);
+    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), entry.event);
     if (what !== undefined) return `${what}, but the final report does not mention it`;
   }
   return undefined;
@@ -24,7 +24,7 @@ function findUnreportedOutage(
   { facts, world }: RunHistory,
   end: TimedJournalEvent,
   before: readonly TimedJournalEvent[],
-  reported: readonly string[],
+  { left, after }: EventPayload<'run.finished'>,
 ): string | undefined {
   const patched = before.flatMap(({ event }) => (event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.node] : []));
   const ours = new Set(
@@ -40,21 +40,20 @@ function findUnreportedOutage(
     if (event.type === 'node.up' || event.type === 'node.down') powers.set(event.node, { isDown: event.type === 'node.down', forMs });
     // A guest that the operator stopped need not be reported.
     if (event.type === 'guest.runs' || event.type === 'guest.stopped')
-      states.set(event.vmid, { isDown: event.type === 'guest.stopped' && !/by hand/.test(event.why), forMs });
+      states.set(event.vmid, { isDown: event.type === 'guest.stopped' && event.cause !== 'operator', forMs });
   }
   const isDown = (last: LastState | undefined): boolean => last?.isDown === true && last.forMs > detectionDelayMs;
-  for (const name of patched)
-    if (isDown(powers.get(name)) && !reported.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
+  for (const name of patched) if (isDown(powers.get(name)) && !left.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
   for (const vmid of ours) {
     const { title, node } = world.guests.find(vmid) ?? {};
     if (title === undefined || !isDown(states.get(vmid))) continue;
-    const isReported = reported.some(
-      (text) =>
-        text.startsWith(`${title} `) ||
-        // Reporting the node as unreachable covers all its guests.
-        text.startsWith(`${node ?? ''}: it does not answer`) ||
-        (text.includes(': cannot check the status of ') && new RegExp(`${title}(?!\\d)`).test(text)),
-    );
+    const isReported =
+      after?.elsewhere.some((guest) => guest.vmid === vmid) === true ||
+      // Reporting the node as unreachable covers all its guests.
+      after?.silent?.some((silent) => silent.node === node) === true ||
+      // These two fields are free text, in which the guest must be named.
+      left.some((text) => text.startsWith(`${title} `)) ||
+      new RegExp(`${title}(?!\\d)`).test(after?.unseen ?? '');
     if (!isReported) return `${title} is not running`;
   }
   return undefined;

@@ -5,9 +5,10 @@ import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { findFirstViolation, happenedJustBefore, wasShutDownByOperator } from './history.ts';
 import { getSimGuestTags, type RunHistory } from './history.ts';
+import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
 
 /** These stops are caused by a fault or are an unavoidable part of a restart migration. */
-const excusedReasons = /lost power|restart migration|was stopped/;
+const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator'];
 
 export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHistory): string | undefined {
   const isAllowedBy = (vmid: number, ...policies: readonly GuestPolicy[]): boolean =>
@@ -28,21 +29,21 @@ export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHis
         ? `guests ${present.join(', ')} were on ${node} when it was rebooted`
         : undefined;
     }) ??
-    findFirstViolation(facts, 'guest.stopped', ({ vmid, title, node, why }, index) => {
+    findFirstViolation(facts, 'guest.stopped', ({ vmid, title, node, cause, why }, index) => {
       if (
-        excusedReasons.test(why) ||
-        (isAllowedBy(vmid, 'shutdown', 'restart') && /asked to shut down/.test(why)) ||
+        excusedCauses.includes(cause) ||
+        (isAllowedBy(vmid, 'shutdown', 'restart') && cause === 'shutdown') ||
         wasShutDownByOperator(facts, node)
       )
         return undefined;
-      if (isAllowedBy(vmid, 'leave') && /rebooted/.test(why)) return undefined;
-      if (isNamed(vmid) && /asked to (restart|shut down)/.test(why)) return undefined;
-      const wentBack = isNamed(vmid) && /went back to a snapshot/.test(why);
+      if (isAllowedBy(vmid, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
+      if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;
+      const wentBack = isNamed(vmid) && cause === 'rollback';
       if (wentBack && (ignoresShutdown(world.guest(vmid)) || wasRestartedBeforeRollback(vmid, node, facts.slice(0, index), journal)))
         return undefined;
-      if (lateArrivals.has(vmid) && /rebooted/.test(why)) return undefined;
+      if (lateArrivals.has(vmid) && nodeRebootCauses.includes(cause)) return undefined;
       // The guest arrived while the node was already shutting down.
-      if (/went down|rebooted/.test(why) && happenedJustBefore(facts, index, shutdownMs, (event) => isGuestArrival(event, vmid, node)))
+      if (nodeDownCauses.includes(cause) && happenedJustBefore(facts, index, shutdownMs, (event) => isGuestArrival(event, vmid, node)))
         return undefined;
       return `${title} stopped on ${node}: ${why}`;
     })
@@ -59,9 +60,7 @@ function ignoresShutdown({ hangsOnceUpgraded, shutdownMs }: SimGuest): boolean {
  * writes anyway.
  */
 function wasRestartedBeforeRollback(vmid: number, node: string, facts: RunHistory['facts'], journal: RunHistory['journal']): boolean {
-  const down = facts
-    .filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid && /asked to shut down/.test(event.why))
-    .at(-1);
+  const down = facts.filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid && event.cause === 'shutdown').at(-1);
   if (down === undefined) return false;
   return (
     facts.some(({ event, index }) => index > down.index && event.type === 'node.up' && event.node === node) ||
@@ -90,5 +89,5 @@ export function arrivedAfterRebootOrder(vmid: number, facts: RunHistory['facts']
   const order = facts
     .filter(({ event, index }) => index < stopped.index && event.type === 'node.asked-to-reboot' && event.node === node)
     .at(-1);
-  return order?.event.type === 'node.asked-to-reboot' && !order.event.guests.includes(vmid) && /rebooted|went down/.test(stopped.event.why);
+  return order?.event.type === 'node.asked-to-reboot' && !order.event.guests.includes(vmid) && nodeDownCauses.includes(stopped.event.cause);
 }

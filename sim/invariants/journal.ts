@@ -118,7 +118,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
-      !isReportedAsUnstartable(guest, world, reported),
+      !isReportedAsUnstartable(guest, world, journal),
   );
   return silent === undefined ? undefined : `${silent.title} is not running`;
 }
@@ -129,7 +129,9 @@ function wasStoppedByRun({ vmid, interruptions }: SimGuest, { spec }: World, jou
   // A guest whose start was cut short by a power failure has no recorded interruption.
   if (last === undefined) return spec.guests?.[vmid]?.status !== 'stopped';
   const reported = journal.filter(({ atMs, event }) => atMs <= last.atMs && 'vmid' in event && event.vmid === vmid);
-  return last.why === 'restart migration' ? reported.at(-1)?.event.type === 'guest.leaving' : !/by hand|lost power/.test(last.why);
+  return last.cause === 'restart-migration'
+    ? reported.at(-1)?.event.type === 'guest.leaving'
+    : last.cause !== 'operator' && last.cause !== 'power-loss';
 }
 
 /**
@@ -148,9 +150,7 @@ function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journ
 function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['journal']): boolean {
   return (
     lock !== undefined &&
-    journal.some(
-      ({ event }) => event.type === 'warned' && event.subject.startsWith(`${title} (`) && event.what.includes(`it is locked (${lock})`),
-    )
+    journal.some(({ event }) => event.type === 'warned' && event.subject.startsWith(`${title} (`) && event.what.includes(`(${lock})`))
   );
 }
 
@@ -158,9 +158,18 @@ function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['jour
  * Returns whether the final report lists the guest as stopped after Proxmox VE refused to start it, for example because its
  * disk was missing.
  */
-function isReportedAsUnstartable({ vmid, title }: SimGuest, { tasks }: World, reported: readonly string[]): boolean {
+function isReportedAsUnstartable({ vmid }: SimGuest, { tasks }: World, journal: RunHistory['journal']): boolean {
   const last = tasks.all.filter(({ type, id }) => /^(qm|vz)start$/.test(type) && id === `${vmid}`).at(-1);
-  return last?.status === 'start failed' && reported.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
+  if (last?.status !== 'start failed') return false;
+  // The final report lists every temporary change that is still open.
+  const openKinds = new Set<TemporaryChange['kind']>();
+  for (const { event } of journal) {
+    if (event.type === 'run.finished' && event.after?.elsewhere.some((guest) => guest.vmid === vmid && guest.stopped) === true) return true;
+    if (!('loan' in event && 'vmid' in event.loan && event.loan.vmid === vmid)) continue;
+    if (event.type === 'loan.taken') openKinds.add(event.loan.kind);
+    else openKinds.delete(event.loan.kind);
+  }
+  return [...openKinds].some((kind) => kind !== 'guest-moved');
 }
 
 function listClosedDatastores({ serving }: SimNode): readonly string[] {

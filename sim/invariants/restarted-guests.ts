@@ -36,7 +36,7 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
     if (event.type === 'node.up') downSinceMs.delete(event.node);
     if (
       event.type === 'guest.stopped' &&
-      /asked to|restart migration/.test(event.why) &&
+      ['shutdown', 'restart', 'restart-migration'].includes(event.cause) &&
       !wasOnlyMovedByHand(event.vmid, { facts, journal })
     )
       restarted.add(event.title);

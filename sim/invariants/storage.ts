@@ -1,6 +1,7 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { nodeRebootCauses } from '../guests/stop-causes.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
@@ -30,7 +31,8 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
     if (event.type === 'guest.runs') runningOn.set(event.vmid, event.node);
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
-    const isStoppedByRun = event.type === 'guest.stopped' && /asked to|restart migration|rebooted|went back/.test(event.why);
+    const isStoppedByRun =
+      event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration', 'rollback', ...nodeRebootCauses].includes(event.cause);
     if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node)) continue;
     const served = world.storages.all.filter(({ servedBy, server }) =>
       event.type === 'guest.stopped' ? servedBy === event.vmid : server === world.node(event.node).address,

@@ -242,7 +242,7 @@ const sharedStepKinds: readonly string[] = ['refresh', 'balancer-off', 'fetch', 
 function listGuestsDown(world: World): readonly string[] {
   return [
     ...new Set(
-      world.log.entries.flatMap(({ event }) => (event.type === 'guest.stopped' && /lost power/.test(event.why) ? [event.title] : [])),
+      world.log.entries.flatMap(({ event }) => (event.type === 'guest.stopped' && event.cause === 'power-loss' ? [event.title] : [])),
     ),
   ];
 }

@@ -5,6 +5,7 @@ import type { SimGuest } from '../guests/guest.ts';
 import { getNewestKernel } from '../hosts/node.ts';
 import type { ScenarioEnding } from './runner-types.ts';
 import type { World } from '../world/world.ts';
+import { nodeDownCauses } from '../guests/stop-causes.ts';
 
 /** proxroll's configuration, in the form of its configuration file. */
 type RawConfig = Readonly<Record<string, unknown>>;
@@ -119,9 +120,10 @@ function hasRunningTask({ vmid }: SimGuest, { tasks }: World): boolean {
  * @param isNamed True if the pause names the guest. The operator then starts it even if they had stopped it themselves.
  */
 function isLost(guest: SimGuest, code: string | undefined, isNamed: boolean): boolean {
-  const why = guest.interruptions.at(-1)?.why ?? '';
-  if (guest.lock === 'migrate' || why === 'restart migration') return true;
-  const named = code === 'guest.lost' || (code === 'rejoin.deadline' && /lost power|rebooted|went down/.test(why));
+  const cause = guest.interruptions.at(-1)?.cause;
+  const wentDownWithNode = cause === 'power-loss' || (cause !== undefined && nodeDownCauses.includes(cause));
+  if (guest.lock === 'migrate' || cause === 'restart-migration') return true;
+  const named = code === 'guest.lost' || (code === 'rejoin.deadline' && wentDownWithNode);
   // An `onboot` guest may have run since its node rebooted, even if it was stopped initially.
-  return named && (guest.meantToRun || guest.onBoot) && guest.lock === undefined && (isNamed || !/by hand/.test(why));
+  return named && (guest.meantToRun || guest.onBoot) && guest.lock === undefined && (isNamed || cause !== 'operator');
 }

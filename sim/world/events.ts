@@ -1,6 +1,7 @@
 /** The log of simulated events. Golden logs print it, scenario triggers wait on it, and invariants check it. */
 import { pluralize } from '../../src/model/text/format.ts';
 import type { SimTimers } from '../runtime/timers.ts';
+import type { GuestStopCause } from '../guests/stop-causes.ts';
 
 export type WorldEvent =
   /**
@@ -37,7 +38,14 @@ export type WorldEvent =
   | { readonly type: 'node.cut'; readonly node: string; readonly cut: boolean }
   | { readonly type: 'quorum'; readonly quorate: boolean; readonly votes: number; readonly needed: number }
   | { readonly type: 'guest.runs'; readonly vmid: number; readonly title: string; readonly node: string; readonly how: 'started' | 'moved' }
-  | { readonly type: 'guest.stopped'; readonly vmid: number; readonly title: string; readonly node: string; readonly why: string }
+  | {
+      readonly type: 'guest.stopped';
+      readonly vmid: number;
+      readonly title: string;
+      readonly node: string;
+      readonly cause: GuestStopCause;
+      readonly why: string;
+    }
   /** `wasWell` means that the guest was healthy, so the rollback discarded data for no reason. */
   /** `lostMs` is the time from the snapshot to the last moment at which the guest ran. */
   | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }

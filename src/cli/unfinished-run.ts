@@ -68,8 +68,13 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
   const { what = 'no reason is known', next = resumeOrCancelHint } = state.paused ?? {};
-  const cancelHint = /proxroll (cancel|abandon)/.test(next) ? '' : ', or cancel it: proxroll cancel';
+  const cancelHint = mentionsCancelCommand(next) ? '' : ', or cancel it: proxroll cancel';
   return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
+}
+
+/** A journal stores the advice of a pause only as text. Earlier releases called the command `abandon`. */
+function mentionsCancelCommand(storedAdvice: string): boolean {
+  return /proxroll (cancel|abandon)/.test(storedAdvice);
 }
 
 const lockFindingFields = { check: 'lock', subject: 'cluster' } as const;

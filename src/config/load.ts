@@ -3,7 +3,7 @@ import { isMap, isScalar, Pair, Scalar, visit, YAMLMap, type Document } from 'ya
 import { getValueAtPath } from './schema-keys.ts';
 import { coerceConfigValues } from './parsing/coerce-values.ts';
 import { configSourceKey, defaultConfigFile } from './source.ts';
-import { maxListedProblems, describeSchemaIssues } from './parsing/schema-problems.ts';
+import { maxListedProblems, describeSchemaIssues, schemaParseOptions } from './parsing/schema-problems.ts';
 import { resolveMachineReferences } from './references.ts';
 import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
@@ -62,7 +62,7 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
   const { value: rawValue, findPosition } = yaml;
   // A file that contains only comments has no value.
   const value = coerceConfigValues(rawValue ?? {});
-  const parsed = configSchema.safeParse(value);
+  const parsed = configSchema.safeParse(value, schemaParseOptions);
   if (parsed.success && yaml.problems.length === 0) {
     const source = {
       file,

@@ -128,9 +128,7 @@ export class SimHaServices {
   async freeze(node: SimNode): Promise<void> {
     const own = this.runningOn(node.name);
     for (const service of own) this.setState(service, 'freeze');
-    await Promise.all(
-      own.map(({ guest }) => this.#world.guests.shutdown(guest, node, 60_000, 'its node was rebooted without HA maintenance', true)),
-    );
+    await Promise.all(own.map(({ guest }) => this.#world.guests.shutdown(guest, node, 60_000, 'node-reboot-in-ha', true)));
   }
 
   round(): void {
@@ -181,7 +179,7 @@ export class SimHaServices {
     if (node === undefined || !node.joined || node.power === 'off') return;
     if (service.requested !== 'started') {
       if (service.guest.up && service.work === 'none')
-        this.#work(service, this.#world.guests.shutdown(service.guest, node, 60_000, 'HA was told to stop it', true));
+        this.#work(service, this.#world.guests.shutdown(service.guest, node, 60_000, 'ha-stop', true));
       if (!service.guest.up) this.setState(service, 'stopped');
       return;
     }
@@ -287,7 +285,7 @@ export class SimHaServices {
    */
   async #relocate(guest: SimGuest, from: SimNode, to: SimNode): Promise<void> {
     if (guest.kind === 'lxc' && guest.up) {
-      const status = await this.#world.guests.shutdown(guest, from, 60_000, 'restart migration');
+      const status = await this.#world.guests.shutdown(guest, from, 60_000, 'restart-migration');
       if (status !== 'OK' || !from.alive) return;
     }
     await new SimMigration(this.#world, { guest, from, to, withLocalDisks: true, force: true, out: () => undefined }).done;

@@ -87,13 +87,7 @@ export async function simulateGuestShutdown(
     return kind === 'qemu' ? process.fail(0, `VM ${guest.vmid} not running\n`) : process.fail(255, `CT ${guest.vmid} not running`);
   const timeoutMs = Number(options['timeout'] ?? '60') * 1000;
   return runAsGuestTask(process, `shutdown ${kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`, async () => {
-    const result = await process.world.guests.shutdown(
-      guest,
-      process.node,
-      timeoutMs,
-      'it was asked to shut down',
-      options['forceStop'] === '1',
-    );
+    const result = await process.world.guests.shutdown(guest, process.node, timeoutMs, 'shutdown', options['forceStop'] === '1');
     return result === 'OK' || kind === 'qemu' ? result : 'command failed: received interrupt';
   });
 }
@@ -106,7 +100,7 @@ export async function simulateGuestReboot(process: SimProcess, { operands: [vmid
   if (guest.lock !== undefined) return process.fail(255, `VM is locked (${guest.lock})`);
   const { guests } = process.world;
   return runAsGuestTask(process, `reboot VM ${guest.vmid}`, async () => {
-    const result = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'it was asked to restart');
+    const result = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'restart');
     return result === 'OK' ? guests.start(guest, process.node) : result;
   });
 }
@@ -116,7 +110,7 @@ export function simulateGuestStop(process: SimProcess, kind: SimGuest['kind'], {
   if (guest === undefined) return 255;
   const haExitCode = delegateToHaManager(process, guest, 'stop');
   if (haExitCode !== undefined) return haExitCode;
-  process.world.guests.halt(guest, 'it was stopped');
+  process.world.guests.halt(guest, 'stop');
   return 0;
 }
 

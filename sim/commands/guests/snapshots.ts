@@ -78,7 +78,7 @@ export async function simulateSnapshotRollback(
     wasWell: guest.rolledBackTo !== name && isGuestHealthy(guest),
     lostMs,
   });
-  process.world.guests.halt(guest, 'it went back to a snapshot');
+  process.world.guests.halt(guest, 'rollback');
   return runWithGuestLock(process, guest, 'rollback', () => {
     guest.saved.get(name)?.();
     guest.rolledBackTo = name;

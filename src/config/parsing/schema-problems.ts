@@ -20,6 +20,11 @@ export interface SchemaProblem {
 /** At most this many problems are listed, because a longer list usually has a single cause. */
 export const maxListedProblems = 100;
 
+/** Parse with these options, so that a wrong type has an empty message unless the schema gives its own. */
+export const schemaParseOptions: z.core.ParseContext<z.core.$ZodIssue> = {
+  error: ({ code }) => (code === 'invalid_type' ? '' : undefined),
+};
+
 /**
  * Converts zod's validation issues to configuration problems with readable messages.
  *
@@ -73,8 +78,9 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
       },
     ];
   const what = `${name} ${describeWrongValue(issue, path, getValueAtPath(rawValue, path) ?? found, value)}`;
-  const within = isYamlMapping(found) ? path : issue.message.startsWith('needs ') ? path.slice(0, -1) : undefined;
-  return [{ path, at: 'value', what, ...(issue.code !== 'custom' || within === undefined ? {} : { missing: within }) }];
+  if (issue.code !== 'custom') return [{ path, at: 'value', what }];
+  const within = isYamlMapping(found) ? path : issue.params?.['lacksSiblingKey'] === true ? path.slice(0, -1) : undefined;
+  return [{ path, at: 'value', what, ...(within === undefined ? {} : { missing: within }) }];
 }
 
 /** Checks whether the issue rejects the type of the whole value, not something inside it. */
@@ -151,7 +157,7 @@ function describeRequirement(issue: z.core.$ZodIssue): string {
   if (issue.code === 'too_small' && issue.origin === 'string') return 'must not be empty';
   if (issue.code === 'too_small') return `must be ${String(issue.minimum)} or more${inUnit}`;
   if (issue.code === 'too_big') return `must be ${String(issue.maximum)} or less${inUnit}`;
-  if (issue.code !== 'invalid_type' || issue.message.startsWith('must ')) return issue.message;
+  if (issue.code !== 'invalid_type' || issue.message !== '') return issue.message;
   const example = findExample(path);
   return `must be ${typeNames[issue.expected] ?? issue.expected}${example === undefined ? inUnit : ` such as ${example}`}`;
 }
@@ -166,8 +172,13 @@ function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: u
   const suggestion = findClosestMatch(value, listChoices(issue) ?? []);
   if (suggestion !== undefined) return `: did you mean ${suggestion}?`;
   if (path[0] === 'windows') return formatWindowHint(value);
-  if (value.startsWith('~/') && issue.message.includes(' path')) return `: write /root${value.slice(1)}`;
+  if (value.startsWith('~/') && requiresAbsolutePath(issue)) return `: write /root${value.slice(1)}`;
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
+}
+
+function requiresAbsolutePath(issue: z.core.$ZodIssue): boolean {
+  if (issue.code !== 'invalid_format') return false;
+  return issue.format === 'regex' ? issue.pattern?.startsWith('/^\\/') === true : 'prefix' in issue && issue.prefix === '/';
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   hostSchema,
   machineReferenceSchema,
   portSchema,
+  addMissingKeyIssue,
   addSchemaIssue,
   commandArgvSchema,
   userNameSchema,
@@ -45,7 +46,7 @@ const authoritySchema = z
   })
   .superRefine(({ on, command, root, provisioner, password_file }, context) => {
     if ((on === undefined) === (command === undefined))
-      addSchemaIssue(
+      addMissingKeyIssue(
         context,
         'on',
         'needs either `on` (the machine that runs your CA, such as 113) or `command` (a program that reads a CSR and prints the certificate)',
@@ -108,7 +109,7 @@ export const certificateSchema = z
   })
   .superRefine(({ names, npm, files }, context) => {
     if ((npm === undefined) === (files === undefined))
-      addSchemaIssue(
+      addMissingKeyIssue(
         context,
         'names',
         'needs either `npm` (Nginx Proxy Manager) or `files` (any other server) in the same entry, to say where the certificate is installed',

@@ -4,6 +4,7 @@ import { parseServiceCheck } from '../../model/network/service-check.ts';
 import { secretSourceSchema } from './receivers.ts';
 import {
   absolutePathSchema,
+  addMissingKeyIssue,
   addSchemaIssue,
   hostSchema,
   macAddressSchema,
@@ -54,7 +55,7 @@ const unifiControllerSchema = z
   })
   .superRefine(({ key, login }, context) => {
     if ((key === undefined) === (login === undefined))
-      addSchemaIssue(
+      addMissingKeyIssue(
         context,
         'kind',
         'needs either `key: {file: PATH}` with an API key, or `login: {user: NAME, password: {file: PATH}}` of a local account',
@@ -76,10 +77,12 @@ const linuxMachineSchema = z
   .superRefine((machine, context) => {
     const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
     const isGuest = machine.vmid !== undefined;
-    if (!isGuest && machine.host === undefined) addIssue('kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
+    if (!isGuest && machine.host === undefined)
+      addMissingKeyIssue(context, 'kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
     else if (isGuest && machine.host !== undefined) addIssue('host', 'cannot be used for a guest: remove it, or write `ssh: USER@ADDRESS`');
     else if (isGuest) {
-      if (machine.name === undefined) addIssue('vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
+      if (machine.name === undefined)
+        addMissingKeyIssue(context, 'vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
       if (machine.port !== undefined) addIssue('port', 'cannot be used for a guest: write `ssh: USER@ADDRESS:PORT`');
       if (machine.user !== undefined) addIssue('user', 'cannot be used for a guest: write `ssh: USER@ADDRESS`');
     } else {

@@ -12,6 +12,11 @@ export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string 
   addIssue({ code: 'custom', path: [key].flat(), message, params: verbatimMessageIssueParams });
 }
 
+/** Reports that the entry which contains `key` lacks another key. The problem is not shown if that key was merely mistyped. */
+export function addMissingKeyIssue({ addIssue }: z.core.$RefinementCtx, key: string, message: string): void {
+  addIssue({ code: 'custom', path: [key], message, params: { ...verbatimMessageIssueParams, lacksSiblingKey: true } });
+}
+
 export const vmidSchema = z.int().min(100).max(999_999_999);
 export const portSchema = z.int().min(1).max(65535);
 export const userNameSchema = z.string().regex(/^[a-z_][a-z0-9_-]*$/, {

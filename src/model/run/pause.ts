@@ -79,9 +79,11 @@ export interface PauseReason {
  */
 export interface PauseReasonTemplate extends Omit<PauseReason, 'next'> {
   readonly next: string | ((retryCommand: string) => string);
+  /** The advice without the closing instruction to resume. It is used when the advice of another pause follows. */
+  readonly remedy?: string;
 }
 
-export function toPauseReason(draft: PauseReasonTemplate, retryCommand: string): PauseReason {
+export function toPauseReason({ remedy: _remedy, ...draft }: PauseReasonTemplate, retryCommand: string): PauseReason {
   return { ...draft, next: typeof draft.next === 'string' ? draft.next : draft.next(retryCommand) };
 }
 

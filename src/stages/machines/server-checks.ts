@@ -17,6 +17,7 @@ import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/qu
 import { getHostShell } from '../../engine/run-context.ts';
 import type { ExtraMachineBaselineChecks, MachineBaseline } from '../os-patching/verification/read-baseline.ts';
 import { readActiveStoragesServedByMachine } from './served-storages.ts';
+import { buildDiskCheckKey, describeDiskCheck, upgradeLegacyDiskBaseline } from './disk-checks.ts';
 
 export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
   read: async (step, context) => {
@@ -34,8 +35,9 @@ export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
     stores: (name) => `datastore ${name} is unavailable`,
     fingerprint: (text) => `the TLS certificate has changed, but clients still expect the fingerprint ${text}`,
     storages: (name) => `storage ${name} is not active`,
-    disks: (name) => `this disk check passed before the upgrade but fails now: ${name}`,
+    disks: (key) => `this disk check passed before the upgrade but fails now: ${describeDiskCheck(key)}`,
   },
+  upgradeStored: upgradeLegacyDiskBaseline,
 };
 
 /** Keeps the lists that were read successfully and drops the results of failed queries. */
@@ -69,13 +71,17 @@ async function readDiskHealth(hostShell: HostShell): Promise<MachineBaseline> {
   ]);
   return {
     disks: [
-      ...arrays.value.filter(({ isComplete: whole }) => whole).map(({ name }) => `array ${name} has all of its disks`),
-      ...missing.flatMap((count, index) => (valueOrDefault(count, 1) === 0 ? [`${mounts.value[index] ?? ''} has all of its devices`] : [])),
+      ...arrays.value.filter(({ isComplete: whole }) => whole).map(({ name }) => buildDiskCheckKey('raid-complete', name)),
+      ...missing.flatMap((count, index) =>
+        valueOrDefault(count, 1) === 0 ? [buildDiskCheckKey('btrfs-complete', mounts.value[index] ?? '')] : [],
+      ),
       ...errors.flatMap((counts) =>
-        Object.entries(valueOrDefault(counts, {})).flatMap(([device, count]) => (count === 0 ? [`${device} has no errors`] : [])),
+        Object.entries(valueOrDefault(counts, {})).flatMap(([device, count]) =>
+          count === 0 ? [buildDiskCheckKey('btrfs-error-free', device)] : [],
+        ),
       ),
       ...healths.flatMap((passed, index) =>
-        valueOrDefault(passed, undefined) === true ? [`${drives.value[index] ?? ''} reports itself healthy`] : [],
+        valueOrDefault(passed, undefined) === true ? [buildDiskCheckKey('smart-passed', drives.value[index] ?? '')] : [],
       ),
     ],
   };

@@ -68,6 +68,6 @@ test('an unreachable guest fails with the error that its node prints', async () 
   const asked = (host: Host) => clock.drive(runQuery({ shell, host }, dpkgAuditQuery));
   await assert.rejects(asked(guest('qemu', 106, 'pve3')), /No QEMU guest agent configured/);
   await assert.rejects(asked(guest('lxc', 110, 'pve3')), /nodes\/pve3\/lxc\/110\.conf' does not exist/);
-  world.guests.halt(world.guest(110), 'a person stopped it');
+  world.guests.halt(world.guest(110), 'operator');
   await assert.rejects(asked(guest('lxc', 110, 'pve2')), /container '110' not running/);
 });

@@ -68,7 +68,7 @@ const planted: readonly Planted[] = [
   {
     bug: 'stopping a guest nobody allowed to stop',
     invariant: 2,
-    events: [{ type: 'guest.stopped', vmid: 101, title: 'vm 101', node: 'pve1', why: 'it was asked to shut down' }],
+    events: [{ type: 'guest.stopped', vmid: 101, title: 'vm 101', node: 'pve1', cause: 'shutdown', why: 'it was asked to shut down' }],
   },
   { bug: 'rebooting the next node before the last is back', invariant: 3, events: [reboot('pve1'), reboot('pve2')] },
   {

@@ -46,6 +46,8 @@ export interface ExtraMachineBaselineChecks {
   read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
   /** Maps the key of each list to a function that formats the message for an item that has disappeared. */
   readonly missing: Readonly<Record<string, (name: string) => string>>;
+  /** Converts a baseline that an earlier release stored to the current format. */
+  readonly upgradeStored?: (baseline: MachineBaseline) => MachineBaseline;
 }
 
 const baselineQueries = {

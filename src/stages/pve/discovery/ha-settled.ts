@@ -11,6 +11,8 @@ export function listHaServices({ ha }: ClusterState): readonly HaServiceFacts[] 
 
 export interface UnsettledHaState {
   readonly seen: string;
+  /** The data that `seen` describes. A change means that the HA manager is making progress. */
+  readonly progress: readonly unknown[];
   /** What the administrator should do if waiting does not help. */
   readonly next: string;
   /** True if the HA manager has given up, so that waiting will not help. */
@@ -58,6 +60,7 @@ export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | 
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
+    progress: services.map(({ sid }) => sid),
     next: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
@@ -69,6 +72,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   if (haNode !== undefined && (haNode.state !== 'online' || haNode.maintenanceRequested || haNode.lrmMode === 'maintenance'))
     return {
       seen: `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`,
+      progress: [haNode.state, haNode.lrmMode],
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
@@ -82,6 +86,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   if (services.length === 0) return undefined;
   return {
     seen: `still moving: ${services.map(formatService).join(', ')}`,
+    progress: services.map(({ sid, state, node: on }) => [sid, state, on]),
     next: checkStatusAdvice,
     isPermanent: false,
     services: services.length,
@@ -93,6 +98,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
   if (!cluster.guests.known)
     return {
       seen: `cannot tell which guests are running: ${cluster.guests.why}`,
+      progress: [],
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
@@ -106,6 +112,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
   const unlock = suggestUnlock(stopped);
   return {
     seen: `HA guests not running yet: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
+    progress: stopped.map((guest) => [guest.vmid, guest.node, guest.lock]),
     next: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
     isPermanent: false,
     services: stopped.length,

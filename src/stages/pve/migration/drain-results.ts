@@ -47,10 +47,12 @@ export async function handleDrainMoveFailure(
     const canRetry = !begun && failures < context.runtime.config.attempts.guest;
     // The run does not pause yet if the start can be retried, or if the guest can be moved back to the node where it last ran.
     if (canRetry || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
+    const remedy = `start it manually on ${from}${await formatGuestLogHint(vmid, context)}`;
     throw new PauseError('guest.lost', {
       what: `${title} was shut down for a move and now fails to start`,
       seen: `${from}: ${why}`,
-      next: `start it manually on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
+      next: `${remedy}; then: proxroll resume`,
+      remedy,
     });
   }
   // The guest is stopped, so the failure is only counted and the run does not pause here. The run must first start the guest again.
@@ -92,6 +94,7 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
     what: `${move.title} is still on ${move.from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
     seen: formatFailedAttempts(attempts, !isShutdown),
     next: (retry) => `${advice}; then: ${retry}`,
+    remedy: advice,
   });
   const { clock } = context.runtime.ports;
   // The wait is capped at the grace period, in case the wall clock was set back.

@@ -66,16 +66,21 @@ export function describePendingHaMaintenance(node: string, cluster: ClusterState
  * The function goes by the state of the HA service instead of the guest's status, because a container is stopped while it migrates and
  * would seem to need no move. Services that are stopped, in the error state or only queued to start are ignored.
  */
-export function describeActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): string | undefined {
+export function describeActiveHaMoves(node: string, observed: ClusterWithGuests): string | undefined {
+  const moving = listActiveHaMoves(node, observed);
+  if (moving.length === 0) return undefined;
+  return `the HA manager is still handling ${moving.map(({ sid, state }) => `${sid} (${state})`).join(', ')}`;
+}
+
+/** Lists the HA services that `describeActiveHaMoves` describes. */
+export function listActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): ReturnType<typeof listHaServices> {
   const here = new Set(guests.filter((guest) => guest.node === node).map(getHaServiceId));
-  const moving = listHaServices(cluster).filter(
+  return listHaServices(cluster).filter(
     ({ sid, state, target, requested }) =>
       (here.has(sid) || target === node) &&
       !/^(ignored|removed)$/.test(requested) &&
       !/^(stopped|freeze|error|request_start|queued)$/.test(state),
   );
-  if (moving.length === 0) return undefined;
-  return `the HA manager is still handling ${moving.map(({ sid, state }) => `${sid} (${state})`).join(', ')}`;
 }
 
 /**

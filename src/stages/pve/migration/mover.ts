@@ -45,6 +45,8 @@ export interface MigrationStepState<S extends Step = Step> {
   /** A pending pause. The error is thrown as soon as all running migrations, shutdowns and starts have finished. */
   pause: PauseError | undefined;
   lastPoll: GuestPollState;
+  /** The progress that the last poll of all guests found. */
+  lastProgress?: MoveProgress;
 }
 
 export function createGuestMoverState<S extends Step>(step: S, context: RunContext): MigrationStepState<S> {
@@ -69,7 +71,12 @@ export function getMigrationResultsByStep({ perRun }: RunContext): NonNullable<P
   return (perRun.migrationResults ??= new Map());
 }
 
-export type GuestMoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
+/** The data that identifies what a step is waiting for. Polling speeds up again whenever it changes. */
+export type MoveProgress = readonly unknown[];
+
+export type GuestMoverRoundResult =
+  | { readonly done: true }
+  | { readonly done: false; readonly seen: string; readonly progress: MoveProgress };
 
 export type FailedGuestOperation = Extract<GuestOperationResult, { kind: 'stayed' }>;
 
@@ -94,6 +101,7 @@ export interface MoveDispatchResult {
   readonly done: false;
   /** A description, shown to the user, of what the step is waiting for. */
   readonly seen: string;
+  readonly progress: MoveProgress;
   readonly waiting: readonly GuestFacts[];
   /** True if a waiting guest has no migration, shutdown or start in progress and may need one, or if a guest may start by itself. */
   readonly hasIdleGuests: boolean;
@@ -129,13 +137,13 @@ export async function moveGuests(
   );
   let lastResponseMs = clock.elapsed();
   let activeWarning: WarningEvent | undefined;
-  let lastProgress = { seen: '', state: context.state(), sinceMs: lastResponseMs };
+  let lastProgress = { key: '', state: context.state(), sinceMs: lastResponseMs };
   for (;;) {
     const { error, ...result } = await catchTransientError(() => runRound(mover, strategy));
     const now = clock.elapsed();
     const state = context.state();
-    if (!result.done && (result.seen !== lastProgress.seen || state !== lastProgress.state))
-      lastProgress = { seen: result.seen, state, sinceMs: now };
+    const key = result.done ? '' : JSON.stringify(result.progress);
+    if (key !== lastProgress.key || state !== lastProgress.state) lastProgress = { key, state, sinceMs: now };
     if (error === undefined) {
       lastResponseMs = now;
       activeWarning = await withdrawWarning(activeWarning, 'the problem has cleared, and the run continues', context);
@@ -170,7 +178,7 @@ async function catchTransientError(
     return await runOnce();
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    return { done: false, seen: error.message, error };
+    return { done: false, seen: error.message, progress: error instanceof ShellError ? [error.kind, error.host] : [error.name], error };
   }
 }
 
@@ -199,7 +207,7 @@ async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy)
   const finishEarly = await strategy.finishEarly(activeMoves);
   if (finishEarly !== undefined) return finishEarly;
   if (!isGuestPollDue(clock.elapsed(), activeMoves.length, mover.lastPoll) && !(await hasPmxcfsChanged(mover.lastPoll.files, context)))
-    return { done: false, seen: mover.lastPoll.seen };
+    return { done: false, seen: mover.lastPoll.seen, progress: mover.lastProgress ?? [] };
   const files = await readPmxcfsVersion(context);
   try {
     const dispatched = await strategy.dispatch(activeMoves);
@@ -211,7 +219,8 @@ async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy)
       { seen: dispatched.seen, waiting: dispatched.waiting, operations, waitsFor, files },
       mover.lastPoll,
     );
-    return { done: false, seen: dispatched.seen };
+    mover.lastProgress = dispatched.progress;
+    return { done: false, seen: dispatched.seen, progress: dispatched.progress };
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     mover.pause = error;
@@ -245,13 +254,15 @@ async function pollAndHandleMove(move: GuestMove, mover: MigrationStepState, str
 }
 
 /** Combines two reasons to pause into one. Otherwise the administrator would fix the first problem and hit the second after resuming. */
-function mergePauses({ code, reason }: PauseError, { reason: other, draft }: PauseError): PauseError {
+function mergePauses(first: PauseError, second: PauseError): PauseError {
   const joined = (...texts: readonly string[]) => [...new Set(texts)].join('; ');
-  return new PauseError(code, {
-    ...reason,
-    what: joined(reason.what, other.what),
-    seen: joined(reason.seen, other.seen),
-    next: (retry) => joined(reason.next.replace(/[,;] then: proxroll resume$/, ''), toPauseReason(draft, retry).next),
+  const getRemedy = ({ draft, reason }: PauseError) => draft.remedy ?? reason.next;
+  return new PauseError(first.code, {
+    ...first.reason,
+    what: joined(first.reason.what, second.reason.what),
+    seen: joined(first.reason.seen, second.reason.seen),
+    next: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).next),
+    remedy: joined(getRemedy(first), getRemedy(second)),
   });
 }
 

@@ -196,10 +196,12 @@ async function locateGuest(
     current.lock === undefined ? '' : `check that no task is using the guest, then run ${formatUnlockCommand(move)}, followed by `;
   const action = current.status.kind === 'stopped' ? 'start' : 'resume';
   if (log !== undefined) await saveGuestOperationLog(move, log, context);
+  const remedy = `on ${node}: ${unlock}${getGuestCliTool(move.kind)} ${action} ${move.vmid}${await formatGuestLogHint(move.vmid, context)}`;
   throw new PauseError('guest.lost', {
     what: `${move.title} is no longer running after the attempt to evacuate it from ${move.from}`,
     seen: `${formatGuestState(node, current)}; ${why ?? 'the command reported success'}`,
-    next: `on ${node}: ${unlock}${getGuestCliTool(move.kind)} ${action} ${move.vmid}${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
+    next: `${remedy}; then: proxroll resume`,
+    remedy,
   });
 }
 

@@ -47,6 +47,7 @@ import {
   assertNoHaContainerStuckStopped,
   describePendingHaMaintenance,
   describeActiveHaMoves,
+  listActiveHaMoves,
   describePendingHaContainerStart,
   getHaGuestLocations,
 } from '../migration/ha-drain.ts';
@@ -174,7 +175,8 @@ async function dispatchDrainMoves(
   ) {
     const starting =
       (await detectStartingGuests(node, guests, context)) ?? (await describePendingHaContainerStart(node, observed, context));
-    if (starting !== undefined) return { done: false, seen: starting, waiting: [], hasIdleGuests: true, hasFreeSlot: true };
+    if (starting !== undefined)
+      return { done: false, seen: starting, progress: ['ha-start'], waiting: [], hasIdleGuests: true, hasFreeSlot: true };
     // The node has rebooted, and the following steps need its current state.
     if (booted.has(node)) await context.refreshClusterState();
     getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
@@ -183,7 +185,14 @@ async function dispatchDrainMoves(
   assertMaintenanceInTime(pendingMaintenance, cluster, drain);
   if (pendingMaintenance !== undefined && hasHaMaintenanceEnded(node, cluster.ha)) await repeatHaMaintenanceRequest(node, context);
   if (context.stop.aborted)
-    return { done: false, seen: formatRemainingGuests(node, remaining), waiting: remaining, hasIdleGuests: false, hasFreeSlot: false };
+    return {
+      done: false,
+      seen: formatRemainingGuests(node, remaining),
+      progress: ['stopping'],
+      waiting: remaining,
+      hasIdleGuests: false,
+      hasFreeSlot: false,
+    };
   const haGuests = remaining.filter((guest) => guest.ha !== undefined && isHaInUse(cluster));
   assertNoHaGuestInErrorState(haGuests, node);
   const nonHaGuests = remaining.filter((guest) => !haGuests.includes(guest));
@@ -211,10 +220,17 @@ async function dispatchDrainMoves(
     ...[...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
     ...(pendingMaintenance === undefined ? [] : [pendingMaintenance]),
   ].join('; ');
+  const haNode = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.nodes[node] : undefined;
   await checkForStall(seen, remaining, guests, activeMoves, drain);
   return {
     done: false,
     seen,
+    progress: [
+      remaining.map((guest) => [guest.vmid, guest.lock, isShuttingDown(guest, drain)]),
+      [...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
+      remaining.length === 0 && activeMoves.length === 0 && listActiveHaMoves(node, observed).map(({ sid, state }) => [sid, state]),
+      pendingMaintenance !== undefined && [haNode?.state, haNode?.lrmMode],
+    ],
     waiting: remaining,
     hasIdleGuests: hasGuestWithoutActiveMove([...stopped.map(({ guest }) => guest), ...nonHaGuests], context),
     hasFreeSlot: freeSlots > 0,
@@ -237,10 +253,11 @@ async function finishMovesAndPause(
   if (activeMoves.length > 0) {
     const titles = activeMoves.map((move) => move.title).join(', ');
     await warnAboutPendingPause(titles, drain);
-    return { done: false, seen: `${why}; waiting for ${titles}` };
+    return { done: false, seen: `${why}; waiting for ${titles}`, progress: ['moves'] };
   }
   const server = await followStorageServerShutdown(context);
-  if (server !== undefined) return { done: false, seen: `${why}; waiting for ${server}, which serves storage, to shut down` };
+  if (server !== undefined)
+    return { done: false, seen: `${why}; waiting for ${server}, which serves storage, to shut down`, progress: ['storage-server'] };
   if (request === 'stop') throw new CancelRequestedError(`asked to stop in ${step.id}`);
   // Guests that were stopped for a move are started first, because a pause may last for days.
   if (context.state().guests.some(causedGuestDowntime)) {
@@ -248,7 +265,11 @@ async function finishMovesAndPause(
     const down = (await listGuestsStoppedMidMove(guests, context)).filter(({ guest }) => !drain.records.get(guest.vmid).isLost);
     for (const { guest, phase } of down) await continueOfflineMove(guest, phase, cluster, drain);
     if (down.length > 0)
-      return { done: false, seen: `${why}; first restarting ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}` };
+      return {
+        done: false,
+        seen: `${why}; first restarting ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}`,
+        progress: down.map(({ guest }) => guest.vmid),
+      };
   }
   if (drain.pause !== undefined) throw drain.pause;
   const haActivity = await describeHaActivity(step.node, context);

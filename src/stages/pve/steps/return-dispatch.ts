@@ -85,12 +85,15 @@ export async function dispatchReturnMoves(
   if (away.length === 0 && activeMoves.length === 0 && unsettled === undefined) {
     const isOnline = getNodeOrThrow(cluster, step.node).online;
     const seen = isOnline ? await describePendingHaContainerStart(step.node, observed, context, 'back') : undefined;
-    return seen === undefined ? { done: true } : { done: false, seen, waiting, hasIdleGuests: true, hasFreeSlot: true };
+    return seen === undefined
+      ? { done: true }
+      : { done: false, seen, progress: ['ha-start'], waiting, hasIdleGuests: true, hasFreeSlot: true };
   }
   mover.pause ??= checkHaSettleTimeout(unsettled, mover);
   const candidates = mover.pause === undefined ? away : await listStartableGuests(away, mover);
   if (mover.pause !== undefined && candidates.length === 0 && activeMoves.length === 0) throw mover.pause;
-  if (context.stop.aborted) return { done: false, seen: 'asked to stop', waiting, hasIdleGuests: false, hasFreeSlot: false };
+  if (context.stop.aborted)
+    return { done: false, seen: 'asked to stop', progress: ['stopping'], waiting, hasIdleGuests: false, hasFreeSlot: false };
   const { limits } = context.runtime.config;
   const freeSlots = countFreeMigrationSlots(step.node, activeMoves, cluster, limits);
   const waitsForStorage = ({ guest, loan: change }: AwayGuest) =>
@@ -130,6 +133,7 @@ export async function dispatchReturnMoves(
   return {
     done: false,
     seen: seen.join('; '),
+    progress: [[...titles], unsettled?.progress],
     waiting,
     hasIdleGuests: hasGuestWithoutActiveMove(waiting, context),
     hasFreeSlot: sent.length < freeSlots,

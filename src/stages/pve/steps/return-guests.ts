@@ -144,11 +144,13 @@ async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: F
   if (next === 'start-here') record.offlineMoveFailure = why;
   if (next === 'stays') record.strandedReason = why;
   if (next !== 'lost') return;
+  const remedy = `start it manually on ${from}`;
   if (findOnlineFallbackNode(vmid, from, context.getClusterState(), context) === undefined)
     throw new PauseError('guest.lost', {
       what: `${title} was stopped while moving back to its original node and now fails to start`,
       seen: `${from}: ${why}`,
-      next: `start it manually on ${from}, then: proxroll resume`,
+      next: `${remedy}, then: proxroll resume`,
+      remedy,
     });
   record.homeStartFailure = `the guest failed to start on its original node: ${why}`;
 }

@@ -277,6 +277,6 @@ async function readUnsettledHaState(nodes: readonly string[], context: RunContex
   } catch (error) {
     if (!isTransientError(error)) throw error;
     const next = 'check the output of ha-manager status, then: proxroll resume';
-    return { seen: error.message, next, isPermanent: false, services: Number.POSITIVE_INFINITY };
+    return { seen: error.message, next, progress: [], isPermanent: false, services: Number.POSITIVE_INFINITY };
   }
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { updateHaSettleProgress, type UnsettledHaState } from '../../../../src/stages/pve/discovery/ha-settled.ts';
 
 const open = (services: number): UnsettledHaState => ({
+  progress: [],
   seen: 'still moving',
   next: 'look at ha-manager status',
   isPermanent: false,
