@@ -1,4 +1,7 @@
-/** Turns any error into a message (what happened, the evidence, the next step) and an exit code. No other file does this. */
+/**
+ * Turns any error into an exit code and a message that says what happened, gives the evidence and suggests the next step. All CLI errors
+ * are formatted here.
+ */
 import { CommandFailedError, summarizeCommandOutput, UnparsableOutputError } from '../clients/core/command.ts';
 import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
 import { defaultConfigFile } from '../config/source.ts';
@@ -142,7 +145,7 @@ export function formatCliError(error: unknown, { width, debug }: ErrorFormatOpti
   ].join('\n');
 }
 
-/** Includes the stack of each cause, because the outermost error is often not the one that matters. */
+/** Returns the stack traces of an error and of all its causes, because the outermost error often does not show the real problem. */
 function listStackLines(error: unknown): readonly string[] {
   if (!(error instanceof Error)) return [];
   return [

@@ -22,7 +22,11 @@ export function createNotRootError(): CommandRefusedError {
   );
 }
 
-/** @param seen The evidence, such as `pveversion is not installed`. */
+/**
+ * Creates the error for a machine that is not a Proxmox VE node.
+ *
+ * @param seen The evidence, such as `pveversion is not installed`.
+ */
 export function createNotProxmoxError(seen: string): CommandRefusedError {
   return new CommandRefusedError(
     'this machine is not a Proxmox VE node',
@@ -31,7 +35,11 @@ export function createNotProxmoxError(seen: string): CommandRefusedError {
   );
 }
 
-/** @param version The version that `pveversion` reports, such as `7.4-3`. */
+/**
+ * Creates the error for a node whose Proxmox VE release is too old.
+ *
+ * @param version The version that `pveversion` reports, such as `7.4-3`.
+ */
 export function createProxmoxTooOldError(node: string, version: string): CommandRefusedError {
   return new CommandRefusedError(
     `${node} runs Proxmox VE ${version}, and proxroll needs 8 or newer`,

@@ -3,6 +3,8 @@ import type { CliEnvironment } from './interfaces.ts';
 import { CommandRefusedError } from './errors.ts';
 
 /**
+ * Reads a file that was named on the command line.
+ *
  * @param expected Describes the expected file for the error message, such as `a file written by --save`.
  * @throws CommandRefusedError if the file cannot be read.
  */
@@ -23,7 +25,7 @@ export async function writeFileArgument(file: string, write: () => Promise<void>
   }
 }
 
-/** An error that does not come from the operating system is returned unchanged. */
+/** Converts a file system error into a `CommandRefusedError` with advice. Any other error is returned unchanged. */
 function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', next: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (typeof code !== 'string') return error;

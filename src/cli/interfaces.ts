@@ -35,7 +35,10 @@ export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan'> {
   readonly caller?: string;
 }
 
-/** Everything that the CLI gets from its process. Only the object that `connect` returns touches the cluster. */
+/**
+ * Provides everything that the CLI needs from its process, such as the terminal, the clock and files. The cluster is accessed only through
+ * the object that `connect` returns.
+ */
 export interface CliEnvironment {
   readonly version: string;
   readonly out: Terminal;
@@ -79,7 +82,7 @@ export interface CliEnvironment {
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
   /** Hooks for the two web UI processes: the web server, and the root helper that performs the requested actions. */
   readonly page: WebUiProcessHooks;
-  /** Performs a whole run on the simulated cluster, and shows it on `watcher` slowly enough to be followed. */
+  /** Performs a whole run on a simulated cluster and displays it in the `watcher` view, slowly enough for a person to follow. */
   demo(options: DemoOptions, watcher: RunView): Promise<RunCommandOutcome>;
 }
 
@@ -93,8 +96,8 @@ export interface WebUiProcessHooks {
 }
 
 /**
- * Says what a command needs. `cluster` needs working Proxmox VE tools. `records` only needs the files that runs have saved on
- * this node, so such a command still works when a failed upgrade has broken those tools.
+ * Says what a CLI command needs access to. With `cluster`, the Proxmox VE tools must work. With `records`, only the files that runs have
+ * saved on this node are needed, so the command still works if a failed upgrade has broken those tools.
  */
 export type CliConnectionScope = 'cluster' | 'records';
 
@@ -105,7 +108,7 @@ export interface DemoOptions {
 }
 
 export interface CliActions {
-  /** Runs the preflight checks. The returned plan covers only the nodes, and uses the existing package lists. */
+  /** Runs the preflight checks. The returned plan covers only the cluster nodes, and the package lists are not refreshed first. */
   check(): Promise<PlanResult>;
   /**
    * Builds a plan and saves it, so that it can be approved and compared later.
@@ -115,7 +118,10 @@ export interface CliActions {
    * @throws CommandRefusedError if a node does not exist.
    */
   plan(options: { readonly nodes: readonly string[]; readonly onRefresh?: (machines: number) => void }): Promise<PlanResult>;
-  /** Fetches the changelog of every package in the plan, for at most a minute. An entry without a changelog gives the reason. */
+  /**
+   * Fetches the changelog of every package in the plan, and gives up after a minute. If a changelog could not be fetched, the package's
+   * entry says why.
+   */
   fetchChangelogs(plan: Plan): Promise<readonly PackageChangeWithChangelog[]>;
   /** Describes in one line how `plan` differs from the saved plan with this digest. */
   describePlanDifference(digest: string, plan: Plan): Promise<string>;
@@ -127,13 +133,19 @@ export interface CliActions {
   approve(digest: string | undefined): Promise<void>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
-  /** Sends the plan of the upcoming run, if one is given, and records that the timer start at `startsMs` has been announced. */
+  /**
+   * Sends a notification with the plan of the upcoming run, if `upcoming` is given. Also records that the run scheduled for `startsMs` has
+   * been announced.
+   */
   announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly snapshot: ClusterState }): Promise<void>;
   /** Discovers the cluster and builds a plan like the `plan` method, but through a read-only shell. */
   observe(): Promise<PlanResult>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
-  /** Returns the last start attempt that is still waiting or was refused, unless a run has started or resumed since. */
+  /**
+   * Returns the last attempt to start a run, if that attempt is still waiting or was refused. Returns `undefined` if a run has started or
+   * resumed since then.
+   */
   readLastStart(): Promise<LastRunStartAttempt | undefined>;
   /**
    * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
@@ -142,7 +154,10 @@ export interface CliActions {
    * @throws CommandRefusedError if systemd rejects the start.
    */
   startService(request: { readonly nodes: readonly string[]; readonly plan?: string }): Promise<void>;
-  /** Checks whether `proxroll.service` is active. A journal can still say "running" after the process has died. */
+  /**
+   * Checks whether `proxroll.service` is active. The run's journal cannot answer this, because it still says "running" after the process
+   * has died.
+   */
   isServiceActive(): Promise<boolean>;
   /** Returns the newest run and every unfinished or damaged one, oldest first. */
   readRuns(): Promise<readonly StoredRun[]>;
@@ -155,7 +170,7 @@ export interface CliActions {
    */
   findRun(name: string): Promise<string>;
   /**
-   * Reads the journal of a run, which is named as for `findRun`.
+   * Reads the journal of a run. The run may be given as its id, a prefix or suffix of the id, or `latest`.
    *
    * @throws if the run does not exist, or if its journal is damaged.
    */
@@ -171,8 +186,8 @@ export interface CliActions {
   /** Returns the latest readable runs before this one, oldest first. Time estimates are based on them. */
   readEarlierRuns(run: string): Promise<readonly RunState[]>;
   /**
-   * Follows the service's run from its first entry by reading the journal. A service that has just started may have no journal
-   * yet, so this waits for one as long as the service is active.
+   * Reads the journal of the service's run from the first entry on, and reports each new entry. If the service has just started and has no
+   * journal yet, this method waits for the journal as long as the service is active.
    */
   followRun(
     onEntry: (entry: JournalEntry, state: RunState) => void,
@@ -218,7 +233,7 @@ export interface CliActions {
   guests(vmids: readonly number[]): Promise<readonly ListedGuest[]>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
-  /** Returns the cluster-wide hold that keeps the timer from starting a run at `atMs`, which defaults to now. */
+  /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */
   readClusterHold(atMs?: number): Promise<ClusterHold | undefined>;
   /** Lists the current holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown. */
   holds(): Promise<readonly HoldStatus[]>;
@@ -238,12 +253,12 @@ export interface CliActions {
    * @throws CommandRefusedError if it cannot listen on the address.
    */
   listen(address: string, onReady: (address: string) => void): Promise<void>;
-  /** Reports whether the web page is turned on at this node. */
+  /** Reports whether the web UI is enabled on this node. */
   page(): Promise<WebUiStatus>;
   /**
-   * Turns the web page on. Calling this again is harmless.
+   * Enables the web UI. It is safe to call this if the web UI is already enabled.
    *
-   * @throws CommandRefusedError if the page does not answer afterwards.
+   * @throws CommandRefusedError if the web UI does not respond afterwards.
    */
   turnPageOn(): Promise<WebUiStatus>;
   turnPageOff(): Promise<void>;
@@ -252,13 +267,13 @@ export interface CliActions {
 }
 
 export interface WebUiStatus {
-  /** The state is `broken` if the page is turned on but nothing listens on its port. */
+  /** The state is `broken` if the web UI is enabled but nothing listens on its port. */
   readonly state: 'on' | 'off' | 'broken';
   /** The URL that users open. */
   readonly address: string;
-  /** Explains why the page does not answer at `address` although it answers on localhost. */
+  /** The error from connecting to `address`. It is set only if the web UI responds on localhost but not at that address. */
   readonly silence?: string;
-  /** If the Proxmox VE firewall is on, this command opens it for the page. */
+  /** A command that adds a firewall rule for the web UI. It is set only if the Proxmox VE firewall is on. */
   readonly rule?: string;
 }
 
@@ -272,7 +287,7 @@ export interface StartRunOptions {
   readonly nodes: readonly string[];
   readonly trigger: RunTrigger;
   readonly dryRun: boolean;
-  /** Called when the timer begins to wait for blockers to pass, and when they change. */
+  /** Called when a run started by the timer begins to wait for failed checks to pass, and again whenever those failures change. */
   readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
   /** Called with the preflight findings before a new run is created. It is not called when a run is resumed. */
   readonly onFindings: (findings: readonly Finding[]) => void;
@@ -281,11 +296,11 @@ export interface StartRunOptions {
   readonly onReport?: (written: ReportWriteResult) => void;
 }
 
-/** Says how a run ended for the process that executed it, or why no run took place. */
+/** Describes how a run ended from the point of view of the process that executed it, or why no run took place. */
 export type RunCommandOutcome =
   | Conducted
   | { readonly kind: 'nothing-to-do'; readonly findings: readonly Finding[]; readonly plan: Plan }
-  /** In a dry run, `refused` lists the steps that each machine would have gone through. */
+  /** The outcome of a dry run. `refused` lists the steps that would have been executed on each machine. */
   | { readonly kind: 'dry-run'; readonly findings: readonly Finding[]; readonly plan: Plan; readonly refused: string };
 
 export type StoredRun =

@@ -92,10 +92,10 @@ export class LiveRunView implements RunView {
   }
 
   /**
-   * Returns the escape sequence that erases the previous frame.
+   * Returns the escape sequence that erases the previously drawn status.
    *
-   * On the alternate screen, the frame always starts at the top. On the normal screen, the cursor moves up by the frame's height, which
-   * grows if the terminal was narrowed and has wrapped our lines.
+   * On the alternate screen, the status always starts at the top. On the normal screen, the cursor moves up by the number of rows drawn.
+   * That number grows if the terminal was made narrower and has wrapped long lines.
    */
   #upToTop(columns: number): string {
     if (this.terminal.hasAlternateScreen === true) return '\u001b[H\u001b[J';
@@ -140,7 +140,7 @@ export function withAlternateScreen(terminal: Terminal, view: RunView): RunView 
   return {
     showEntry: (entry, state) => {
       if (stage === 'over') return;
-      // The screen is switched only once there is something to show.
+      // The terminal switches to the alternate screen only when the first journal entry arrives.
       if (stage === 'before') terminal.write(enterAlternateScreen);
       stage = 'on';
       view.showEntry(entry, state);

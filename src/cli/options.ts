@@ -26,7 +26,10 @@ export function parseWholeNumberOption(text: string): number {
   return Number(text);
 }
 
-/** Also checks the parent commands, because commander gives `--json` to the parent if both define it. */
+/**
+ * Returns whether `--json` was given. Parent commands are checked too, because commander assigns the option to the parent if both the
+ * parent and the subcommand define it.
+ */
 export function hasJsonOption(command: Command): boolean {
   return command.optsWithGlobals<{ json?: true }>().json === true;
 }

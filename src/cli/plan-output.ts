@@ -12,12 +12,18 @@ import type { CliActions } from './interfaces.ts';
 import { Exit } from './exit-codes.ts';
 import { CommandRefusedError } from './errors.ts';
 
-/** Refreshing package lists can take a while, and without this notice the command would seem to hang. */
+/**
+ * Formats the notice that is shown while package lists are refreshed. The refresh can be slow, and the command would otherwise seem to
+ * hang.
+ */
 export function formatPackageListRefreshNotice(machines: number): string {
   return `Refreshing the package lists of ${pluralize(machines, 'machine')} …`;
 }
 
-/** The findings come last, because they matter most and the end of the output stays on the screen. */
+/**
+ * Formats a plan followed by the findings of the checks. The findings matter most, so they come last, where they stay visible on the
+ * screen.
+ */
 export function formatPlanWithFindings(
   findings: readonly Finding[],
   plan: Plan,

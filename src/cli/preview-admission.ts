@@ -1,11 +1,12 @@
-/** Predicts whether a run that an operator requests would be admitted. The service repeats the check once it holds the cluster lock. */
+/** Predicts whether a manually requested run would be allowed to start. The service repeats this check once it holds the cluster lock. */
 import { admitRun, type AdmissionVerdict } from '../gates/admission.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { CliActions, PlanResult } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 
 /**
- * The plan that was saved under the digest is passed to the gate, because a digest of an earlier release can only be matched by content.
+ * Checks whether a run with this plan would be allowed to start. The saved plan that has the requested digest is also loaded, because a
+ * plan saved by an earlier release can only be compared by content and not by digest.
  *
  * @param digest - The digest of the plan that the operator asked for, if any.
  */

@@ -1,4 +1,4 @@
-/** Builds the command line. Commands load adapters and the simulator on demand, so that `--help` starts quickly. */
+/** Defines the command-line program. Each command loads its heavy dependencies on demand, so that `--help` starts quickly. */
 import { Command, CommanderError, Help } from 'commander';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { CliEnvironment } from './interfaces.ts';
@@ -107,7 +107,7 @@ export function buildCliProgram(session: CliSession): Command {
   return program;
 }
 
-/** Makes every usage error end with the `--help` command of the subcommand concerned. */
+/** Adds a hint to every usage error that suggests running the same subcommand with `--help`. */
 function addHelpHints(command: Command, name: string): void {
   command.showHelpAfterError(`    next: ${name} --help`);
   for (const subcommand of command.commands) addHelpHints(subcommand, `${name} ${subcommand.name()}`);

@@ -43,7 +43,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
     'state' in outcome && outcome.kind !== 'leaving' ? formatSystemdStatusLine(outcome.state) : (finalMessage.text.split('\n')[0] ?? ''),
   );
   await actions.flushListeners();
-  // Somebody cancelled the run while the pause notification was being sent, so the service goes on to cancel it.
+  // If the run was cancelled while its pause notification was being sent, the service continues in order to carry out the cancellation.
   if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, plan);
   // A pause that the operator requested must not mark the unit as failed.
   const exit = outcome.kind === 'paused' && outcome.state.paused?.code === 'asked' ? Exit.ok : getOutcomeExitCode(outcome);
@@ -51,7 +51,10 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   return exit;
 }
 
-/** Explains the exit code in the log, because systemd follows it with a misleading name of its own, such as `status=4/NOPERMISSION`. */
+/**
+ * Formats a log line that explains proxroll's exit code. The line is needed because systemd logs its own misleading name for the code, such
+ * as `status=4/NOPERMISSION`.
+ */
 function formatExitCodeNote(exit: ExitCode): string {
   const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
   return `exit code ${exit} means "${codeName}"; ignore the name that systemd gives it`;

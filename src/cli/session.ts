@@ -10,18 +10,22 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import type { RunScopeOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
 
-/** Longer lines are hard to read, however wide the terminal is. */
+/** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 const maxLineWidth = 110;
 
 export class CliSession {
   globals: GlobalCliOptions = { debug: false };
   exit: ExitCode = Exit.ok;
-  /** In the service, error lines are prefixed with a journald priority. */
+  /** True if this process is the systemd service, in which case error lines are prefixed with a journald priority. */
   inService = false;
 
   constructor(readonly environment: CliEnvironment) {}
 
-  /** @throws InvalidConfigError with every problem in the file. */
+  /**
+   * Loads the configuration file.
+   *
+   * @throws InvalidConfigError with every problem in the file.
+   */
   async config(): Promise<Config> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded)
@@ -39,7 +43,10 @@ export class CliSession {
     return this.environment.connect(this.globals, await this.config(), 'records');
   }
 
-  /** Connects with the default settings if the configuration is invalid, so that a run can be paused even after the file was broken. */
+  /**
+   * Connects for a command that controls a run. If the configuration is invalid, the default settings are used, so that a run can still be
+   * paused after a bad edit to the file.
+   */
   async connectForControl(): Promise<CliActions> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded) return this.connectForRecords();

@@ -1,4 +1,4 @@
-/** Finds the unfinished run on this node, which keeps a new run from starting. */
+/** Finds an unfinished run on this node. No new run can start while there is one. */
 import type { Finding } from '../model/run/finding.ts';
 import { JournalDamagedError } from '../engine/journal/journal.ts';
 import { maxRecentRunsToInspect } from '../engine/journal/stored-runs.ts';
@@ -21,8 +21,8 @@ export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunS
 }
 
 /**
- * Returns the unfinished run, or else the newest one. The unfinished run takes priority because runs are sorted by time, and
- * the clock may have been set back.
+ * Returns the unfinished run if there is one, and otherwise the newest run. An unfinished run is not always the newest by timestamp,
+ * because the clock may have been set back.
  *
  * @throws if the newest journal is damaged.
  */

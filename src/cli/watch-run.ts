@@ -49,7 +49,11 @@ async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSign
   }
 }
 
-/** @param last The last state that was seen while following the run. */
+/**
+ * Prints why watching a run ended, and returns the exit code.
+ *
+ * @param last The last state that was seen while following the run.
+ */
 function printFollowResult(session: CliSession, followed: FollowRunResult, last: RunState | undefined, json: boolean): ExitCode {
   switch (followed.kind) {
     case 'ended':
@@ -57,7 +61,7 @@ function printFollowResult(session: CliSession, followed: FollowRunResult, last:
     case 'no-run':
       if (json) session.printJson({ phase: 'none', exit: followed.exit, log: followed.log });
       session.printNotice(followed.log.join('\n'));
-      // An exit code that proxroll does not define, such as that of a signal, counts as a bug.
+      // If the service's exit code is not one that proxroll defines, for example after a signal, the result is the exit code for a bug.
       return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
     case 'idle':
       if (json) session.printJson({ phase: 'none' });

@@ -42,7 +42,7 @@ export function findDuplicateMachines(config: unknown): readonly { readonly path
 function listIdentities(path: readonly string[], entryValue: unknown): readonly Identity[] {
   const { kind, vmid, host: address, port: hostText, ssh, devices } = identityFieldsSchema.parse(entryValue);
   const entry = path.join('.');
-  // A controller's host is not compared, because the controller may run on a machine that is listed separately.
+  // A UniFi controller's host is not checked for duplicates, because the controller may run on a machine that has its own entry.
   if (kind === 'unifi')
     return Object.entries(devices).flatMap(([key, name]) =>
       [JSON.stringify(name), parseMacAddress(key) ?? key].map((id) => ({ path: [...path, 'devices', key], entry, id })),
@@ -51,7 +51,10 @@ function listIdentities(path: readonly string[], entryValue: unknown): readonly 
   return Object.entries(ids).flatMap(([key, id]) => (id === undefined ? [] : [{ path: [...path, key], entry, id }]));
 }
 
-/** The result includes the port, because several machines can share one address with different ports. */
+/**
+ * Normalizes an SSH address so that two addresses can be compared. The port is included, because several machines can share one address on
+ * different ports.
+ */
 function normalizeSshAddress(text: string | undefined, defaultPort?: number): string | undefined {
   const { host: address, port: hostText = defaultPort } = parseHostAndPort(text ?? '') ?? {};
   return address === undefined ? text : formatKnownHostsName({ address, ...omitUndefined({ port: hostText }) });

@@ -19,7 +19,9 @@ export interface ConfigProblem extends YamlProblem {
 export type LoadedConfig = { readonly config: Config } | { readonly problems: readonly ConfigProblem[] };
 
 /**
- * @param explicitFile The file given with `-c`. Only the default file may be missing, in which case all defaults apply.
+ * Reads and validates the configuration file.
+ *
+ * @param explicitFile The file given with `-c`, which must exist. If none is given and the default file is missing, all defaults apply.
  * @param readText Must reject with a Node.js system error if the file cannot be read.
  */
 export async function loadConfigFile(explicitFile: string | undefined, readText: (file: string) => Promise<string>): Promise<LoadedConfig> {
@@ -45,12 +47,14 @@ function describeReadError(code: string | undefined, message: string): string {
 }
 
 /**
- * Text copied from web pages often contains these spaces, which YAML treats as letters. Each is replaced by one plain space, so
- * that positions stay correct.
+ * Matches Unicode space characters, which are common in text copied from web pages and which YAML does not treat as whitespace. Each one is
+ * replaced by a single plain space, so that column numbers in errors stay correct.
  */
 const unicodeSpacePattern = /[\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]/g;
 
 /**
+ * Parses and validates the text of a configuration file.
+ *
  * @param text The decoded content of the file.
  * @param file The file's name, which is only used in messages.
  */
@@ -60,7 +64,7 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
   const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
   if (!('value' in yaml)) return { problems: sortAndLimitProblems(yaml.problems, file) };
   const { value: rawValue, findPosition } = yaml;
-  // A file that contains only comments has no value.
+  // A YAML file that contains only comments has no value, so it is treated as an empty configuration.
   const value = coerceConfigValues(rawValue ?? {});
   const parsed = configSchema.safeParse(value, schemaParseOptions);
   if (parsed.success && yaml.problems.length === 0) {
@@ -118,8 +122,8 @@ const curlyQuotedPattern =
 const fullWidthPattern = /^[\uff01-\uff5e ]+$/;
 
 /**
- * Keeps digits as text where YAML's conversion would lose leading zeros, as in a MAC address. `coerce-values.ts` converts them
- * where a number is expected. Also normalizes full-width letters and typographic quotes.
+ * Keeps a value as a string if converting it to a number would lose leading zeros, as in a MAC address. Such strings are converted later
+ * wherever the schema expects a number. Full-width letters and typographic quotes are also normalized.
  */
 function normalizeScalars(document: Document): void {
   visit(document, {
@@ -137,7 +141,7 @@ function unfoldDottedKeys({ contents }: Document): void {
   if (!isMap(contents)) return;
   const dotted = contents.items.flatMap((pair) => {
     const [, group = '', name = '', rest] = (isScalar(pair.key) && /^([^.]+)\.([^.]+)(?:\.(.+))?$/.exec(String(pair.key.value))) || [];
-    // The key is split into at most three parts, because a tag can contain dots.
+    // The dotted key is split into at most three parts, because the third part may be a guest tag that itself contains dots.
     return Object.hasOwn(configSchema.shape, group) ? [{ pair, path: [group, name, ...(rest === undefined ? [] : [rest])] }] : [];
   });
   contents.items = contents.items.filter((pair) => !dotted.some((other) => other.pair === pair));

@@ -11,7 +11,10 @@ export type GuestPatchConfig = Exclude<Config['guests']['patch'][string], string
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
 export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
 
-/** Identifies a machine: a guest by `guest.vmid`, and any other machine by `node`, which then holds its key under `machines`. */
+/**
+ * Identifies a guest or another machine. A guest is identified by `guest.vmid`. For any other machine, `node` holds the name of its entry
+ * under `machines` in the configuration.
+ */
 export interface MachineId {
   readonly node: string;
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
@@ -30,7 +33,7 @@ export function listUnifiControllers({ machines }: Pick<Config, 'machines'>): re
 
 const defaultMachineSettings: MachineSettings = { snapshot: false, checks: [] };
 
-/** Returns `undefined` if the guest is neither listed under `guests.patch` nor selected by a tag. */
+/** Returns the patch settings of a guest, or `undefined` if the guest is neither listed under `guests.patch` nor selected by a tag. */
 export function findGuestPatchConfig(
   { guests }: Pick<Config, 'guests'>,
   { vmid, name, tags }: { readonly vmid: number; readonly name: string; readonly tags: readonly string[] },
@@ -51,7 +54,10 @@ export function findMachineConfigByVmid(config: Pick<Config, 'machines'>, vmid: 
   return listConfiguredMachines(config).find(([, machine]) => machine.vmid === vmid);
 }
 
-/** The guest's name must match the configured one as well, because VMIDs get reused. */
+/**
+ * Returns whether the configuration selects this guest for patching. The guest's name must match as well as its VMID, because a VMID can be
+ * reused for another guest.
+ */
 export function isGuestConfiguredForPatching(config: GuestsAndMachinesConfig, guest: Parameters<typeof findGuestPatchConfig>[1]): boolean {
   return (findGuestPatchConfig(config, guest) ?? findMachineConfigByVmid(config, guest.vmid)?.[1])?.name === guest.name;
 }
@@ -76,7 +82,7 @@ export function overrideConfigWithMachineSettings<C extends Pick<Config, 'upgrad
   return { ...config, upgrade: upgrade ?? config.upgrade, hold_paths: hold_paths ?? config.hold_paths };
 }
 
-/** Returns `undefined` if the configuration does not require a recent backup. */
+/** Returns the maximum allowed age of a guest's newest backup, or `undefined` if the configuration does not require a recent backup. */
 export function getMaxBackupAgeMs({ backups }: Pick<Config, 'backups'>): number | undefined {
   return backups.newest === 'any' ? undefined : (parseQuantity(backups.newest, 'minutes') ?? 0) * 60_000;
 }

@@ -1,4 +1,4 @@
-/** Reads files whose size we do not control. */
+/** Reads files with a size limit, for files that could be arbitrarily large. */
 import { open } from 'node:fs/promises';
 import { FileTooLargeError } from '../../ports/store.ts';
 
@@ -19,7 +19,7 @@ export async function readFileUpTo(file: string, maxBytes: number): Promise<Buff
       const buffer = Buffer.allocUnsafe(Math.max(size - total, chunkBytes));
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, null);
       if (bytesRead === 0) return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
-      // A short read from a pipe is copied, so that it does not keep its whole buffer in memory.
+      // If a read filled only part of the buffer, as is common with pipes, the data is copied so that the rest of the buffer can be freed.
       chunks.push(bytesRead === buffer.length ? buffer : Buffer.from(buffer.subarray(0, bytesRead)));
       total += bytesRead;
     }

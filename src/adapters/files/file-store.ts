@@ -13,17 +13,19 @@ import { COMMAND_ENV } from '../shell/environment.ts';
 const FOLDER_MODE = 0o700;
 const FILE_MODE = 0o600;
 /**
- * While the web UI is enabled, some folders are group-readable. Their contents get these modes, and subfolders inherit the group and the
- * setgid bit.
+ * While the web UI is enabled, some state folders are readable by its group. Folders and files created inside them get these modes, and
+ * subfolders inherit the group and the setgid bit.
  */
 const SHARED_FOLDER_MODE = 0o750;
 const SHARED_FILE_MODE = 0o640;
-/** The journal of a very large cluster is a few tens of megabytes. */
+/** This size limit is generous: even the run journal of a very large cluster is only a few tens of megabytes. */
 const MAX_FILE_BYTES = 256 * 1024 ** 2;
 // Matches the temporary files used for atomic replacement. A killed process may leave one behind.
 const TEMPORARY = /^\..*\.tmp$/;
 
 /**
+ * Creates a store that keeps proxroll's state in files below a folder.
+ *
  * @param folder The state folder. It is created, with its parents, on the first write.
  * @param onLockLost Called if a lock is lost because the process holding it was killed.
  */
@@ -58,14 +60,18 @@ export function createFileStore(folder: string, onLockLost: (name: string) => vo
     async lock(name) {
       const file = resolveInside(folder, `${name}.lock`);
       await makeFolder(dirname(file));
-      // flock would also create the file, but its error for a full disk would not be recognised.
+      // The lock file is created here instead of by `flock`, so that a full disk is recognised and reported as such.
       await detectFullDisk(file, async () => (await open(file, 'a', FILE_MODE)).close());
       return lockFile(file, () => onLockLost(name));
     },
   };
 }
 
-/** @throws TypeError if the path leads outside the folder, which is a bug in the caller. */
+/**
+ * Resolves a relative path inside the folder.
+ *
+ * @throws TypeError if the path leads outside the folder, which is a bug in the caller.
+ */
 function resolveInside(folder: string, path: string): string {
   const names = path.split('/');
   if (path.includes('\0') || names.some((name) => name === '' || name === '.' || name === '..'))
@@ -96,13 +102,14 @@ async function append(file: string, text: string): Promise<void> {
         await handle.writeFile(text);
         await handle.sync();
       } catch (error) {
-        // A partly written line must not remain in the file.
+        // The write failed, so the file is truncated to its previous size to remove any partly written line.
         await cleanUpAndRethrow(error, () => truncateFile(handle, size));
       }
     } finally {
       await handle.close();
     }
-    // The folder is synced even for an existing file, because the process that created it may have died before doing so.
+    // The folder is synced even if the file already existed, because the process that created the file may have died before syncing the
+    // folder.
     await syncFolder(dirname(file));
   });
 }
@@ -176,7 +183,11 @@ async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** @throws DiskFullError if the disk is full or a quota is exceeded. */
+/**
+ * Runs a file operation and converts out-of-space errors.
+ *
+ * @throws DiskFullError if the disk is full or a quota is exceeded.
+ */
 async function detectFullDisk<T>(path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -200,7 +211,8 @@ async function defaultIfMissing<T, U>(work: Promise<T>, fallback: U): Promise<T 
 /** `flock` is told to exit with this code if another process holds the lock. */
 const BUSY_EXIT_CODE = 75;
 const HELD = 'held\n';
-// systemd sends SIGTERM to all processes of a service, so the lock holder ignores it and keeps the lock until we exit.
+// This script holds the file lock. It ignores SIGTERM, which systemd sends to all processes of a service, so that the lock is kept until
+// proxroll itself exits.
 const LOCK_SCRIPT = `trap '' HUP INT TERM; exec flock --nonblock --conflict-exit-code ${BUSY_EXIT_CODE} "$1" cat`;
 
 /**
@@ -218,7 +230,8 @@ async function lockFile(file: string, onLost: () => void): Promise<StoreLock | '
   });
   let errorOutput = '';
   holder.stderr.on('data', (chunk: Buffer) => (errorOutput += chunk.toString()));
-  // The pipe breaks if flock exits immediately. Its exit code then gives the reason.
+  // Writing to stdin fails if `flock` exits immediately. That error is only recorded, because the exit code of `flock` gives the real
+  // reason.
   holder.stdin.on('error', (error) => (errorOutput += error.message));
   const outcome = await Promise.race([waitForEcho(holder), ended]);
   if (outcome === BUSY_EXIT_CODE) return 'busy';
@@ -238,7 +251,10 @@ async function lockFile(file: string, onLost: () => void): Promise<StoreLock | '
   };
 }
 
-/** Resolves when `cat` echoes our line. That proves that the lock is held, because flock only starts `cat` after acquiring it. */
+/**
+ * Resolves when the `cat` run by `flock` echoes the line written to its stdin. The echo proves that the lock is held, because `flock` only
+ * starts `cat` after acquiring the lock.
+ */
 function waitForEcho(holder: ChildProcessWithoutNullStreams): Promise<'held'> {
   return new Promise((resolve) => {
     let received = '';
@@ -250,7 +266,7 @@ function waitForEcho(holder: ChildProcessWithoutNullStreams): Promise<'held'> {
   });
 }
 
-/** Sets whether the lock holder keeps our event loop alive. */
+/** Sets whether the child process that holds the lock prevents Node.js from exiting. */
 function keepAlive(holder: ChildProcessWithoutNullStreams, wait: boolean): void {
   for (const handle of [holder, holder.stdin, holder.stdout, holder.stderr]) {
     if (wait) (handle as unknown as Socket).ref();

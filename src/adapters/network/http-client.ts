@@ -19,7 +19,11 @@ import {
 } from '../../ports/http.ts';
 import type { ServerAddress } from '../../ports/net.ts';
 
-/** @param accepted Returns the certificate fingerprint that the administrator has trusted for an origin. */
+/**
+ * Creates the HTTP client.
+ *
+ * @param accepted Returns the certificate fingerprint that the administrator has trusted for an origin.
+ */
 export function createHttpClient(accepted: (origin: string) => Promise<string | undefined> = () => Promise.resolve(undefined)): Http {
   return {
     async send(request) {
@@ -49,7 +53,7 @@ async function sendWithFetch({ method, url, headers, body, maxBodyLength }: Http
 }
 
 /**
- * The certificate is checked before any request data is sent.
+ * Opens a TLS connection and compares the server's certificate with the trusted fingerprint before any request data is sent.
  *
  * @throws HttpRequestError if the server presents a different certificate.
  */
@@ -143,14 +147,14 @@ function toHttpError({ url, deadlineMs }: HttpRequest, error: unknown, timedOut:
   if (timedOut) return new HttpRequestError('no-answer', origin, `no answer within ${Math.round(deadlineMs / 1000)} s`);
   const { code, message } = findRootCause(error);
   const kind: HttpErrorKind = tlsErrorCodes.test(code) ? 'certificate' : connectErrorCodes.test(code) ? 'unreachable' : 'no-answer';
-  // fetch's own message quotes the invalid URL, which may contain a secret.
+  // The original message for an invalid URL is not used, because it quotes the URL, which may contain a secret.
   const detail = code === 'ERR_INVALID_URL' ? 'the URL is invalid' : [message, code].filter((part) => part !== '').join(', ');
   return new HttpRequestError(kind, origin, detail);
 }
 
 /**
- * fetch only says `fetch failed` and puts the real error in `cause`. For a host with several addresses, that is an AggregateError whose
- * entries share one code.
+ * Finds the underlying error of a failed request. `fetch` only reports "fetch failed" and puts the real error in `cause`. If the host has
+ * several addresses, the cause is an AggregateError whose entries all have the same code.
  */
 function findRootCause(error: unknown): { readonly code: string; readonly message: string } {
   let current = error;

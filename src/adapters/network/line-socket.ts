@@ -2,10 +2,17 @@
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
 
-/** The longest expected response is a list of 10,000 guests, which takes up to 900 KB, depending on the length of the node names. */
+/**
+ * The size limit of a response. The longest expected response is a list of 10,000 guests, which takes up to 900 KB, depending on the length
+ * of the node names.
+ */
 const maxLineLength = 1024 * 1024;
 
-/** @throws a Node.js system error if nothing listens on the socket. */
+/**
+ * Sends one line to a Unix socket and returns the first line of the response.
+ *
+ * @throws a Node.js system error if nothing listens on the socket.
+ */
 export async function requestOverUnixSocket(path: string, line: string): Promise<string> {
   const socket = connect(path);
   await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject));
@@ -13,7 +20,7 @@ export async function requestOverUnixSocket(path: string, line: string): Promise
   return readFirstLine(socket);
 }
 
-/** @returns the partial line if the stream ends early or the line exceeds the limit. */
+/** Reads a stream up to its first line break. If the stream ends early or the line is too long, the text read so far is returned. */
 export async function readFirstLine(stream: Readable): Promise<string> {
   stream.setEncoding('utf8');
   let text = '';

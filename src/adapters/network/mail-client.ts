@@ -90,7 +90,8 @@ function toSmtpFailure(error: unknown): MailError {
 }
 
 /**
- * Uses the error codes and messages of nodemailer and OpenSSL, and the SMTP reply code: 4xx is temporary and 5xx is permanent (RFC 5321).
+ * Classifies an SMTP failure by the error codes and messages of nodemailer and OpenSSL, and by the SMTP reply code: 4xx is temporary and
+ * 5xx is permanent (RFC 5321).
  */
 function classifySmtpError(code: string, message: string, responseCode: number | undefined): MailErrorKind {
   if (code === 'ETLS' || /certificate|altname|self.signed|SSL routines|wrong version number/i.test(message)) return 'certificate';
@@ -100,13 +101,16 @@ function classifySmtpError(code: string, message: string, responseCode: number |
   return code === 'EENVELOPE' || code === 'EMESSAGE' || code === 'ECONFIG' ? 'refused' : 'no-answer';
 }
 
-/** Exit code 0 only means that the mail was queued. Exit code 75 is a temporary failure (EX_TEMPFAIL in sysexits.h). */
+/**
+ * Passes a mail to the local sendmail. Its exit code 0 only means that the mail was queued, and 75 means a temporary failure (EX_TEMPFAIL
+ * in sysexits.h).
+ */
 async function sendWithSendmail(program: string, mail: MailMessage, deadlineMs: number): Promise<void> {
   const { createTransport } = await import('nodemailer');
   const composer = createTransport({ streamTransport: true, buffer: true, newline: 'unix' });
   const { message, envelope } = await composer.sendMail(buildMailOptions({ ...mail, to: [] }));
   const from = typeof envelope.from === 'string' ? envelope.from : mail.from;
-  // With -i, a line that contains only a dot does not end the message.
+  // The `-i` option stops sendmail from treating a line with a single dot as the end of the message.
   const args = ['-i', '-B', '8BITMIME', '-f', from, '--', ...mail.to];
   // We write the To header ourselves, because nodemailer drops addresses without a domain, such as root.
   const input = `To: ${mail.to.join(', ')}\n${(message as Buffer).toString()}`;

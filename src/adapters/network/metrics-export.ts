@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
 /**
- * Resolves once the server is listening. Concurrent requests share one response.
+ * Starts an HTTP server for the metrics, and resolves once it is listening. Concurrent requests share one response.
  *
  * @param address The listen address, such as `127.0.0.1:9999` or `[::1]:9999`.
- * @throws a Node.js system error if it cannot listen on that address.
+ * @throws a Node.js system error if the server cannot listen on that address.
  */
 export async function serveMetrics(
   address: string,
@@ -17,7 +17,8 @@ export async function serveMetrics(
   const { hostname, port } = new URL(`http://${address}`);
   let pending: Promise<string> | undefined;
   const getSharedText = (): Promise<string> => (pending ??= text().finally(() => (pending = undefined)));
-  // The import is dynamic because the bundle is one file, so a static import would slow down every start.
+  // `node:http` is imported only when needed. proxroll is bundled into one file, so a static import would slow down the start of every
+  // command.
   const { createServer } = await import('node:http');
   const server = createServer((request, response) => {
     if (request.url?.split('?')[0] !== '/metrics' || (request.method !== 'GET' && request.method !== 'HEAD')) {
@@ -59,7 +60,7 @@ export async function writeMetricsTextfile(folder: string, text: string): Promis
   });
   if (stats?.isDirectory() !== true) return undefined;
   const file = join(folder, fileName);
-  // node_exporter reads only names that end in .prom.
+  // node_exporter ignores the temporary file, because it only reads files whose names end in `.prom`.
   const temporary = `${file}.${randomBytes(8).toString('hex')}`;
   const handle = await open(temporary, 'wx', 0o644);
   try {

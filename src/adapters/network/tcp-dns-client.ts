@@ -30,7 +30,7 @@ export function createNetworkClient(random: RandomSource): NetworkProbe {
   };
 }
 
-/** Returns the chain in PEM format. The loop ends at the root certificate, which is its own issuer. */
+/** Returns the certificate chain in PEM format. It follows the issuers up to the root certificate, which is its own issuer. */
 function formatCertificateChain(leaf: DetailedPeerCertificate): string {
   const seen = new Set<DetailedPeerCertificate>();
   for (

@@ -10,8 +10,8 @@ export interface WebServerLimits {
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
   /**
-   * How long a client has to send a complete request, counted from connecting or from the end of the last response. Sending the request
-   * byte by byte does not extend the time.
+   * The time that a client has to send a complete request, counted from the start of the connection or from the end of the last response. A
+   * client cannot extend this time by sending the request slowly.
    */
   readonly requestTimeoutMs: number;
   /** This limits how long a client may take to read a response. */
@@ -20,14 +20,14 @@ export interface WebServerLimits {
 
 export const defaultWebServerLimits: WebServerLimits = {
   maxConnections: 100,
-  // The web UI allows 20 live event streams, and behind a reverse proxy all of them come from one address.
+  // This limit must exceed the 20 live event streams that the web UI allows, because behind a reverse proxy they all come from one address.
   maxConnectionsPerAddress: 30,
   requestTimeoutMs: 10_000,
   responseTimeoutMs: 60_000,
 };
 
 interface Connection {
-  /** This is the TCP socket at first, and the TLS socket on top of it after the handshake. */
+  /** The connection's current socket: the TCP socket before the TLS handshake, and the TLS socket afterwards. */
   socket: Socket;
   readonly address: string | undefined;
   /** Counts the complete requests that are still being answered. */
@@ -37,7 +37,7 @@ interface Connection {
 
 export class WebConnectionTracker {
   readonly #limits: WebServerLimits;
-  /** The oldest connection comes first. */
+  /** Holds the open connections, ordered from oldest to newest. */
   readonly #connections = new Map<string, Connection>();
 
   constructor(limits: WebServerLimits) {
@@ -72,8 +72,8 @@ export class WebConnectionTracker {
   }
 
   /**
-   * Remembers the connection's TLS socket, which is the one to close later. On Node 18, closing only the TCP socket underneath leaves a
-   * request pending forever.
+   * Replaces a connection's TCP socket with its TLS socket, so that the TLS socket is closed later. On Node.js 18, closing only the
+   * underlying TCP socket leaves a request pending forever.
    */
   upgradeToTls(socket: Socket): void {
     const connection = this.#connections.get(getKey(socket));
@@ -111,7 +111,10 @@ function setDeadline(connection: Connection, timeoutMs: number): void {
   connection.timer = setTimeout(() => connection.socket.destroy(), timeoutMs);
 }
 
-/** A TLS socket has no public link to the TCP socket below it, but both have the same endpoints. */
+/**
+ * Identifies a connection by its addresses and remote port, so that a TLS socket and its underlying TCP socket get the same key. Node.js
+ * has no public API that links the two sockets.
+ */
 function getKey({ remoteAddress, remotePort, localAddress }: Socket): string {
   return [remoteAddress, remotePort, localAddress].join(' ');
 }

@@ -15,7 +15,11 @@ export interface WebServer {
   close(): Promise<void>;
 }
 
-/** @param socket Either a file descriptor that is already listening, or the address to listen on. */
+/**
+ * Starts the web UI's HTTPS server.
+ *
+ * @param socket Either a file descriptor that is already listening, or the address to listen on.
+ */
 export async function startWebServer(
   socket: { readonly fd: number } | { readonly host: string; readonly port: number },
   certificate: { readonly key: string; readonly cert: string },
@@ -113,7 +117,7 @@ async function respond(
     return;
   }
   const disconnected = new AbortController();
-  // We listen on the socket, because the response to a pipelined request emits no `close` event when the connection closes.
+  // A disconnect is detected on the socket and not on the response, because the response to a pipelined request emits no `close` event.
   request.socket.once('close', () => disconnected.abort());
   // If the client disconnected while its login was being checked, the `close` event has already fired.
   if (request.socket.destroyed) return;

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { runLocalProgram } from './local-program.ts';
 
-/** Linux reports this login uid for a process that belongs to no login session, such as a service (`audit_loginuid_unset`). */
+/** Linux reports this value as the login uid of a process that belongs to no login session, such as a service (`audit_loginuid_unset`). */
 const unsetLoginUid = 4294967295;
 const maxNameLength = 100;
 
@@ -24,7 +24,8 @@ export async function identifyInvokingUser(
 }
 
 async function readLoginName(read: (file: string) => Promise<string>): Promise<string | undefined> {
-  // A kernel without audit support has no loginuid file, and users from a directory service are not in /etc/passwd.
+  // Read errors are ignored, because a kernel without audit support has no loginuid file. Users from a directory service, such as LDAP, are
+  // not listed in /etc/passwd.
   const [uid, users] = await Promise.all(['/proc/self/loginuid', '/etc/passwd'].map((file) => read(file).catch(() => '')));
   if (uid === undefined || uid.trim() === '' || Number(uid) === unsetLoginUid) return undefined;
   const line = users?.split('\n').find((user) => user.split(':')[2] === uid.trim());
@@ -34,8 +35,9 @@ async function readLoginName(read: (file: string) => Promise<string>): Promise<s
 type ReadUnitTimestamp = (unit: string, kind: 'Timer' | 'Unit', property: string) => Promise<number>;
 
 /**
- * Returns whether a timer started this service, as opposed to a user. `TRIGGER_UNIT` alone is not enough: once a timer has started a
- * service, systemd also sets it for every later manual start. Source: `unit_start` in src/core/unit.c of systemd 257, confirmed in the lab.
+ * Returns whether a timer, rather than a user, started this service. The `TRIGGER_UNIT` variable does not prove that: once a timer has
+ * started a service, systemd also sets the variable for every later manual start. Source: `unit_start` in src/core/unit.c of systemd 257,
+ * confirmed by testing.
  *
  * @param read Reads a systemd timestamp, in microseconds since boot.
  */
@@ -49,7 +51,8 @@ export async function wasStartedByTimer(
     read(timer, 'Timer', 'LastTriggerUSecMonotonic'),
     read('proxroll.service', 'Unit', 'InactiveEnterTimestampMonotonic'),
   ] as const;
-  // If systemd does not answer, assume the timer, so that a run that is waiting for the administrator stays paused.
+  // If systemd does not respond, a start by the timer is assumed. That is the safe choice, because the timer never resumes a run that is
+  // waiting for the administrator.
   const [triggered, ended] = await Promise.all(times).catch(() => [1, 0] as const);
   return triggered > ended;
 }

@@ -1,6 +1,6 @@
 /**
- * Runs the small local programs that the adapters need themselves, such as sendmail, ssh-keygen or a secret command. Commands that
- * work on the cluster go through the `Shell` port instead (`local-shell.ts`).
+ * Runs local helper programs such as sendmail, ssh-keygen or a command that prints a secret. Commands that inspect or change the cluster
+ * use `local-shell.ts` instead.
  */
 import type { Result } from 'execa';
 import { formatBytes, formatDuration } from '../../model/text/format.ts';
@@ -10,11 +10,11 @@ import { KILL_DELAY_MS, signalProcessGroup } from './process-group.ts';
 export interface LocalProgramOptions {
   readonly timeoutMs?: number;
   readonly input?: string;
-  /** Replaces the whole environment. */
+  /** If set, the program gets exactly these environment variables and no others. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /**
-   * Keeps the program on our terminal and in our working directory, so that it can ask for a passphrase. Otherwise it gets its own
-   * process group, which Ctrl-C does not reach.
+   * If true, the program uses proxroll's terminal and working directory, so that it can ask for a passphrase. Otherwise the program runs in
+   * its own process group, where Ctrl-C does not reach it.
    */
   readonly foreground?: boolean;
 }
@@ -27,7 +27,10 @@ export interface LocalProgramResult {
 
 type FailureKind = 'not-found' | 'not-started' | 'timeout' | 'killed' | 'too-much-output';
 
-/** The program did not exit by itself. The error never quotes its arguments or output, because both may contain secrets. */
+/**
+ * Thrown if a local program could not be started or did not exit normally. The message never quotes the program's arguments or output,
+ * because both may contain secrets.
+ */
 export class LocalProgramError extends Error {
   override readonly name = 'LocalProgramError';
   constructor(
@@ -59,10 +62,11 @@ export async function runLocalProgram(
     maxBuffer: DEFAULT_MAX_OUTPUT_BYTES,
     stripFinalNewline: false,
     reject: false,
-    // execa's cleanup installs signal handlers that would end this process on SIGTERM before a run could pause.
+    // execa's cleanup is disabled, because its signal handlers would end proxroll on SIGTERM before the current run could be paused.
     cleanup: false,
   });
-  // execa waits for the pipes to close, but a child of the program may hold them open long after the program was killed.
+  // This timer closes the output pipes. execa waits until they are closed, and a child of the program may keep them open long after the
+  // program was killed.
   const closePipes = setTimeout(() => {
     subprocess.stdout.destroy();
     subprocess.stderr.destroy();

@@ -4,7 +4,10 @@ import type { Clock } from '../../ports/clock.ts';
 /** How long a process gets between SIGTERM and SIGKILL. */
 export const KILL_DELAY_MS = 2000;
 
-/** Resolves when the group is empty or SIGKILL has been sent. It does not wait longer, because a process may be stuck in the kernel. */
+/**
+ * Sends SIGTERM to a process group, followed by SIGKILL if it does not exit in time. The function does not wait after SIGKILL, because a
+ * process may be stuck in the kernel.
+ */
 export async function killProcessGroup(clock: Clock, leader: number | undefined): Promise<void> {
   if (leader === undefined || !signalProcessGroup(leader, 'SIGTERM')) return;
   const until = clock.elapsed() + KILL_DELAY_MS;
@@ -15,7 +18,7 @@ export async function killProcessGroup(clock: Clock, leader: number | undefined)
   signalProcessGroup(leader, 'SIGKILL');
 }
 
-/** @returns `false` if the group has no process left. */
+/** Sends a signal to a process group, and returns `false` if the group has no processes left. */
 export function signalProcessGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(-leader, signal);

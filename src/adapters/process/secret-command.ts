@@ -3,9 +3,10 @@ import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { LocalProgramError, runLocalProgram } from './local-program.ts';
 
 /**
- * Reads a secret from a program such as sops or pass. It inherits our environment and home directory, where it finds its keys.
+ * Reads a secret from a program such as sops or pass. The program inherits proxroll's environment and home directory, so that it can find
+ * its keys.
  *
- * @throws Error with the reason for the failure, which never includes what the program printed on stdout.
+ * @throws Error with the reason for the failure. The message never includes the program's stdout.
  */
 export async function runSecretCommand(command: readonly string[], timeoutMs = 30_000): Promise<string> {
   const env = { ...process.env, HOME: homedir(), LC_ALL: 'C' };

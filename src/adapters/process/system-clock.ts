@@ -4,7 +4,7 @@ import { setTimeout as after } from 'node:timers/promises';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
 
-// Node.js stores the delay as a signed 32-bit number, so a longer timer would fire immediately.
+// The longest delay that a Node.js timer supports. The delay is a signed 32-bit number, and a longer one makes the timer fire immediately.
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export function createSystemClock(): Clock {

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline/promises';
  */
 export function createTerminalOutput(stream: NodeJS.WriteStream, redact: (text: string) => string, onLost: (why: string) => void) {
   const isInteractive = Boolean(stream.isTTY) && process.env['TERM'] !== 'dumb';
-  // It is not an error if the reader exits early, as in `proxroll plan | head`.
+  // EPIPE is ignored, because the program that reads the output may exit early, as in `proxroll plan | head`.
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') onLost(error.message);
   });
@@ -33,7 +33,7 @@ interface OutputStream extends NodeJS.WritableStream {
 }
 
 /**
- * Prompts on stderr, or on stdout if stderr is redirected and the user would not see the question.
+ * Asks the user a question. The prompt goes to stderr, or to stdout if stderr is redirected and the user would not see it there.
  *
  * @returns the line that the user typed, or `undefined` after Ctrl-C or at the end of input.
  */

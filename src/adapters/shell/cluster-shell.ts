@@ -6,7 +6,7 @@ import type { Clock } from '../../ports/clock.ts';
 interface ClusterShellOptions {
   readonly local: Shell;
   readonly ssh: Shell;
-  /** This shell is used for guests, which are reached through their node. */
+  /** Runs commands inside VMs and containers, by way of the node that hosts them. */
   readonly guests: Shell;
   readonly machineSsh?: Shell;
   readonly clock: Clock;

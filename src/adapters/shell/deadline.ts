@@ -4,9 +4,9 @@ import type { Clock } from '../../ports/clock.ts';
 export interface Deadline {
   /** The signal is aborted when the deadline passes. Calling `stop` does not abort it. */
   readonly signal: AbortSignal;
-  /** Moves the deadline to `ms` from now. This has no effect once it has passed or was stopped. */
+  /** Moves the deadline to `ms` milliseconds from now. This has no effect if the deadline has already passed or was stopped. */
   renew(ms: number): void;
-  /** Always call this, because the timer would otherwise keep the process alive. */
+  /** Cancels the deadline's timer. Always call this method, because the timer would otherwise keep the process alive. */
   stop(): void;
 }
 

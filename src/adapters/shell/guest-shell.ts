@@ -43,12 +43,15 @@ const attachTimeoutS = 20;
 const maxQuoteLength = 300;
 
 /**
- * After a command in a guest times out, read-only commands for that guest fail immediately for this long. Otherwise every stage that
- * inspects the guest would wait for the full timeout again.
+ * After a command in a guest times out, further read-only commands for that guest fail immediately during this period. Otherwise each later
+ * inspection of the guest would wait for the full timeout again.
  */
 const hungGuestBackoffMs = 60_000;
 
-/** Checks first that a shell starts at all, so that a hung container does not use up the command's whole timeout. */
+/**
+ * This script runs a command in a container. It first tests whether a shell starts there, so that a hung container is detected without
+ * waiting for the command's full timeout.
+ */
 const attachScript = `
 timeout -s KILL ${attachTimeoutS} lxc-attach -n "$0" -- /bin/sh -c : </dev/null >/dev/null 2>&1
 [ $? = 137 ] && { echo hangs; exit 1; }
@@ -71,7 +74,7 @@ export function createGuestShell(
   random: RandomSource,
   clock: Clock,
 ): Shell {
-  /** Remembers the combinations of node and guest type for which only `pct exec` or `qm guest exec` works. */
+  /** Records, per node and guest type, that direct access to guests failed and the slower `pct exec` or `qm guest exec` has to be used. */
   const needsPveTool = new Set<string>();
   const hungAt = new Map<number, number>();
 
@@ -83,7 +86,10 @@ export function createGuestShell(
     return createError(host, request, 'no-answer', detail);
   };
 
-  /** @returns `undefined` if sudo refuses the command. Its rules may still allow `pct` and `qm`. */
+  /**
+   * Runs a command that enters a guest without `pct` or `qm`. Returns `undefined` if sudo refuses the command, because the sudo rules may
+   * still allow those two tools.
+   */
   const tryDirectAccess = async (node: Host, command: ShellCommand): Promise<CommandResult | undefined> => {
     try {
       return await runOnNode(node, command);

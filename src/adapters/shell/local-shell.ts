@@ -29,7 +29,9 @@ export function createLocalShell({ clock }: { readonly clock: Clock }): Shell {
   };
 }
 
-/** These process groups are killed when proxroll exits, which is safe because their commands change nothing. */
+/**
+ * Holds the process groups of running read-only commands. They are killed when proxroll exits, which is safe because they change nothing.
+ */
 const readOnlyProcessGroups = new Set<number>();
 process.on('exit', () => {
   for (const leader of readOnlyProcessGroups) signalProcessGroup(leader, 'SIGTERM');
@@ -41,8 +43,10 @@ type ProcessEnd =
   | { readonly kind: 'timeout' | 'too-long' };
 
 /**
- * @param onKilled Decides what happens if the command is killed or prints too much. `fails` throws, while `answers` returns a result as a
- *   shell would, so that a batch can continue.
+ * Runs one command on the local machine.
+ *
+ * @param onKilled Decides what happens if the command is killed or prints too much output. With `fails`, an error is thrown. With
+ * `answers`, a failed result is returned, so that the rest of a batch can still run.
  */
 async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKilled: 'fails' | 'answers'): Promise<CommandResult> {
   const { argv, deadlineMs } = command;
@@ -100,14 +104,15 @@ async function spawnAndCollect(
         else resolve({ kind: 'too-long' });
       });
     }
-    // The command may exit without reading its input.
+    // Errors on stdin are ignored, because the command may exit without reading its input.
     child.stdin.on('error', () => undefined);
     child.stdin.end(stdin);
   });
   deadline.stop();
   if (pid !== undefined) readOnlyProcessGroups.delete(pid);
   if (end.kind === 'timeout' || end.kind === 'too-long') {
-    // A daemon that left the process group may hold the pipes open, which would prevent proxroll from exiting.
+    // The output pipes are closed explicitly. A daemon started by the command may keep them open, which would prevent proxroll from
+    // exiting.
     child.stdout.destroy();
     child.stderr.destroy();
     await killProcessGroup(clock, pid);

@@ -19,7 +19,10 @@ const NEWLINE = 0x0a;
 /** The marker is followed by a space, up to three digits of exit code and a newline. */
 const MARKER_SUFFIX_BYTES = 5;
 
-/** Splits one output stream into sections at the markers. It works on bytes, because a chunk may end in the middle of a character. */
+/**
+ * Splits an output stream into sections at the marker lines that follow each command. The parser works on bytes, because a chunk may end in
+ * the middle of a UTF-8 character.
+ */
 export class MarkedOutputParser {
   readonly #marker: Buffer;
   readonly #markerCount: number;
@@ -30,8 +33,8 @@ export class MarkedOutputParser {
   #tooLong = false;
 
   /**
-   * @param markerCount The number of markers to expect. Later occurrences are ordinary output, for example a process list that shows the
-   *   script.
+   * @param markerCount The number of markers to expect. Any further occurrence of the marker is treated as ordinary output, because it can
+   * appear in a process list that shows the script.
    * @param getMaxBytes Returns the size limit of a section. Sections are numbered from 0.
    */
   constructor(marker: string, markerCount: number, getMaxBytes: (section: number) => number) {
@@ -45,7 +48,7 @@ export class MarkedOutputParser {
     return this.#tooLong;
   }
 
-  /** @returns the sections that this chunk completes. */
+  /** Adds a chunk of output, and returns the sections that are now complete. */
   push(chunk: Buffer): readonly Section[] {
     const found: Section[] = [];
     let rest: Buffer | undefined = chunk;
@@ -100,7 +103,7 @@ export type UntimedCommandResult = Omit<CommandResult, 'tookMs'>;
 /** Parses stdout and stderr of a batch, and returns each command's result as soon as both of its streams are complete. */
 export class BatchOutputParser {
   readonly #streams: Readonly<Record<'stdout' | 'stderr', { readonly output: MarkedOutputParser; readonly sections: Section[] }>>;
-  /** Section 0 is skipped, because it holds whatever a login script printed. */
+  /** Parsing starts at section 1, because section 0 holds what a login script printed before the first command. */
   #nextSection = 1;
 
   constructor(marker: string, commands: readonly ShellCommand[]) {
@@ -117,7 +120,7 @@ export class BatchOutputParser {
     return this.#streams.stdout.output.tooLong || this.#streams.stderr.output.tooLong;
   }
 
-  /** Returns the stderr output after the last complete command, which explains why the script ended early. */
+  /** Returns what the script wrote to stderr after its last completed command. If the script ended early, this text gives the reason. */
   get trailingStderr(): string {
     return this.#streams.stderr.output.rest().toString('utf8').trim() || 'no error message';
   }
@@ -141,7 +144,10 @@ export class BatchOutputParser {
   }
 }
 
-/** Exit code 137 (SIGKILL) means that the command timed out or the host ran out of memory, so its output must not be used. */
+/**
+ * Returns a failure if the exit code is 137 (SIGKILL). Such a command timed out or its host ran out of memory, so its output must not be
+ * used.
+ */
 export function getFailureForSigkillExit(exitCode: number): Pick<CommandResult, 'failure'> {
   return exitCode === 137 ? { failure: 'the command was killed by SIGKILL' } : {};
 }
@@ -171,7 +177,12 @@ export function assertReadOnlyCommands(commands: readonly ShellCommand[]): void 
 
 export type NonEmptyCommandList = readonly [ShellCommand, ...ShellCommand[]];
 
-/** @param runBatch Must return a result for at least the first command. It is called again with the commands that remain. */
+/**
+ * Runs batches of commands until every command has a result.
+ *
+ * @param runBatch Runs the given commands, and must return a result for at least the first one. It is called again with the commands that
+ * have no result yet.
+ */
 export async function runBatchesUntilComplete(
   commands: readonly ShellCommand[],
   runBatch: (remaining: NonEmptyCommandList) => Promise<readonly CommandResult[]>,

@@ -12,20 +12,20 @@ export type PrivilegeElevation = 'none' | 'sudo';
 const EXPORTS = `export ${posixQuoteAll(Object.entries(COMMAND_ENV).map(([name, value]) => `${name}=${value}`))}; cd /`;
 
 /**
- * Sets `$e` to `timeout` if that program works; on minimal systems it is missing or incompatible. Commands run under `timeout` so that none
- * is left running if the connection breaks. Commands that use sudo do not, because only root could kill them.
+ * This shell snippet sets `$e` to `timeout` if that program works, which is not the case on some minimal systems. Commands run under
+ * `timeout` so that they end even if the connection breaks. Commands run with sudo are the exception, because only root could kill them.
  */
 const DETECT_TIMEOUT = 'e=; timeout 9 true 2>/dev/null && e=timeout';
 
-/** The script prints a marker line on stdout and stderr, runs the command, and ends with the command's exit status or signal. */
+/** Builds a script that prints a marker line on stdout and stderr, runs one command, and ends with that command's exit status or signal. */
 export function buildSingleCommandScript(command: ShellCommand, elevation: PrivilegeElevation, marker: string): string {
   const input = command.stdin === undefined ? ' </dev/null' : '';
   return `echo ${marker} 0; echo ${marker} 0 >&2; ${buildPreamble(elevation)}; ${buildInvocation(command, elevation)}${input}`;
 }
 
 /**
- * The script runs the commands in order, and prints `<marker> <exit code>` on stdout and stderr after each. It reads the marker from stdin
- * to keep it out of the process list, which one of the commands might print.
+ * Builds a script that runs the commands in order, and prints `<marker> <exit code>` on stdout and stderr after each one. The script reads
+ * the marker from stdin, so that the marker does not appear in the output of a command that lists processes.
  */
 export function buildCommandBatchScript(commands: readonly ShellCommand[], elevation: PrivilegeElevation): string {
   return [
@@ -42,8 +42,8 @@ function buildPreamble(elevation: PrivilegeElevation): string {
 }
 
 /**
- * The script first checks that the program exists. If sudoers lists full paths, sudo reports a missing program in the same way as a
- * forbidden one (exit code 1).
+ * Builds the shell code that runs one command. The code first checks that the program exists, because sudo may report a missing program
+ * exactly like a forbidden one (exit code 1) if sudoers lists full paths.
  */
 function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: PrivilegeElevation): string {
   const name = posixQuote(argv[0]);
@@ -57,7 +57,7 @@ function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: 
   );
 }
 
-/** Makes the script independent of the user's login shell, which only has to start `/bin/sh`. */
+/** Wraps a script in `/bin/sh -c`, so that it works whichever login shell the SSH user has. */
 export function wrapInPosixShell(script: string): string {
   return `exec /bin/sh -c ${posixQuote(script)}`;
 }
@@ -72,7 +72,8 @@ export function findSudoRefusal(exitCode: number, stderr: string): string | unde
   return stderr.split('\n').find((line) => SUDO_REFUSALS.some((pattern) => pattern.test(line)));
 }
 
-// These messages are always in English, because the script exports LC_ALL=C. They come from sudo 1.9 (plugins/sudoers) and sudo-rs.
+// These patterns match the refusals of sudo 1.9 (plugins/sudoers) and sudo-rs. The messages are always in English, because commands run
+// with LC_ALL=C.
 const SUDO_REFUSALS = [
   /^sudo(-rs)?: .*\brequired\b/i,
   /^sudo(-rs)?: sorry\b/i,

@@ -1,6 +1,6 @@
 /**
- * Verifies SSH host keys against the cluster's own known_hosts files. A key is never trusted on first use. Keys are looked up by node name,
- * like ssh's HostKeyAlias, using `ssh-keygen -F` because it also finds hashed names.
+ * Verifies SSH host keys against the cluster's known_hosts files. An unknown key is never trusted automatically. Keys are looked up by node
+ * name, as with ssh's HostKeyAlias. The lookup uses `ssh-keygen -F`, which also finds hashed host names.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -33,16 +33,16 @@ interface Advice {
 }
 
 export interface HostKeyFiles {
-  /** Returns the path of the file that holds one host's own keys. If that file exists, the shared files are ignored. */
+  /** Returns the path of the known_hosts file for one specific host. If that file exists, the files in `shared` are ignored. */
   readonly getHostFile: (node: string) => string;
   readonly shared: readonly string[];
-  /** The default is the advice for cluster nodes. */
+  /** The advice to show after a host key or login failure. If omitted, the advice for cluster nodes is used. */
   readonly advice?: Advice;
 }
 
 const clusterAdvice: Advice = {
   hostKey: (node) => `run \`pvecm updatecerts\` on ${node}`,
-  // root's authorized_keys file is stored on the cluster file system, which pve-cluster provides.
+  // The advice mentions pve-cluster, because root's authorized_keys file is on the cluster file system that this service provides.
   login: (node) => `check that the key is in authorized_keys on ${node} and that pve-cluster is running there`,
 };
 
@@ -52,7 +52,7 @@ export const clusterHostKeyFiles: HostKeyFiles = {
 };
 
 /**
- * Reads the files on every call, because `pvecm updatecerts` may have changed them.
+ * Looks up a host's known SSH keys. The known_hosts files are read on every call, because `pvecm updatecerts` may have changed them.
  *
  * @throws Error if ssh-keygen fails.
  */
@@ -77,7 +77,7 @@ export async function readKnownHostKeys(
 }
 
 /**
- * Returns the algorithms to offer, so that the host presents a key that we know.
+ * Returns the host key algorithms to offer in the SSH handshake, chosen so that the host presents a key that can be verified.
  *
  * @param allowSha1 Also offers `ssh-rsa`, after the stronger RSA signatures. The firmware of older network devices supports nothing else.
  */
@@ -85,7 +85,8 @@ export function listHostKeyAlgorithms(
   { trusted, reportedFingerprint }: KnownHostKeys,
   allowSha1 = false,
 ): readonly ServerHostKeyAlgorithm[] {
-  // UniFi controllers report the fingerprint of a device's oldest key type, so that type is offered first.
+  // If a UniFi controller reported the fingerprint, the oldest key type is offered first, because the controller reports a device's key of
+  // that type.
   const types =
     reportedFingerprint === undefined
       ? supportedHostKeyTypes.filter((type) => trusted.some((key) => key.type === type))
@@ -103,7 +104,9 @@ const ALGORITHMS: Readonly<Record<string, readonly ServerHostKeyAlgorithm[]>> = 
 
 export const supportedHostKeyTypes: readonly string[] = Object.keys(ALGORITHMS);
 
-/** @returns `undefined` if the key is trusted. Otherwise it returns the reason and what to do. */
+/**
+ * Checks the key that a host presented. Returns `undefined` if the key is trusted, and otherwise a message with the reason and what to do.
+ */
 export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): string | undefined {
   const { node, files, trusted, revoked, reportedFingerprint, advice } = known;
   const fileList = files.join(', ');
@@ -126,7 +129,7 @@ export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): 
   );
 }
 
-/** Explains why there is no usable key to compare with, and what to do about it. */
+/** Builds the error message for a host that has no usable key in known_hosts, including what to do about it. */
 export function explainUnknownHostKey({ node, files, trusted, advice }: KnownHostKeys): string {
   const types = trusted.map(({ type }) => type).join(', ');
   const problem =

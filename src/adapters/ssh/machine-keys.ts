@@ -23,7 +23,10 @@ export function getSshPrivateKeyPath(folder: string): string {
   return join(folder, 'id_ed25519');
 }
 
-/** A key accepted with `proxroll trust` overrides all others. Without one, root's and the system's known_hosts files apply. */
+/**
+ * Returns the known_hosts files for machines outside the cluster. A key accepted with `proxroll trust` takes precedence. If there is no
+ * such key, root's and the system's known_hosts files are used.
+ */
 export function getMachineHostKeyFiles(folder: string): HostKeyFiles {
   return {
     getHostFile: (address) => join(folder, 'hosts', address),
@@ -85,9 +88,9 @@ async function replaceFile(file: string, text: string): Promise<void> {
 }
 
 /**
- * Returns the host's keys of supported types, in order of preference.
+ * Fetches a host's SSH keys with ssh-keyscan, and returns those of supported types in order of preference.
  *
- * @throws Error if it offers none.
+ * @throws Error if the host offers no supported key.
  */
 async function scanHostKeys(address: string, port: number): Promise<readonly HostKey[]> {
   // The exit code is ignored, because ssh-keyscan also exits with 1 if the host lacks one of the key types.

@@ -116,7 +116,10 @@ export class SshConnection {
     client.on('end', () => (this.#open = false));
   }
 
-  /** Even if this is true, the connection may have died without us noticing yet. */
+  /**
+   * True if the connection appears to be open and accepts new commands. The connection may still have been lost without that being detected
+   * yet.
+   */
   get usable(): boolean {
     return this.#open && !this.#endWhenIdle && this.#socket.writable;
   }
@@ -143,7 +146,8 @@ export class SshConnection {
     this.#errorMessage ??= 'proxroll closed the connection';
     this.#open = false;
     this.#client.end();
-    // The socket is destroyed because `end` waits for the peer, which may be dead. The kernel still sends any buffered data.
+    // The socket is destroyed rather than closed gracefully, because a graceful close waits for the peer, which may be down. The kernel
+    // still sends any buffered data.
     this.#socket.destroy();
   }
 
@@ -185,7 +189,7 @@ export class SshConnection {
   }
 
   #classifyOpenError(error: Error): ChannelEnd {
-    // This is the only ssh2 error that occurs after the command was sent. All others occur while opening the channel.
+    // "Unable to exec" is the only ssh2 error that occurs after the command was sent. All others occur while the channel is being opened.
     if (error.message === 'Unable to exec')
       return { kind: 'lost', detail: this.#errorMessage ?? 'the SSH server did not start the command' };
     return { kind: 'not-started', detail: this.#errorMessage ?? error.message };
@@ -208,7 +212,7 @@ function toConnectError(target: SshTarget, phase: Phase, hostKeyProblem: string 
     );
   }
   const level = 'level' in error ? error.level : undefined;
-  // A numeric code is the reason from an SSH disconnect message, such as "Too many authentication failures".
+  // If the error has a numeric code, the server sent an SSH disconnect message, such as "Too many authentication failures".
   if (level === 'client-authentication' || (phase === 'logging in' && 'code' in error && typeof error.code === 'number')) {
     const files = [...keys.usable.map(({ file }) => file), ...(target.password === undefined ? [] : ['the password'])].join(', ');
     const advice = known.advice.login(known.node);
@@ -235,14 +239,20 @@ function describeSocketError(error: NodeJS.ErrnoException): string {
   return socketErrorOutcomes[error.code ?? ''] ?? `failed: ${getErrorMessage(error)}`;
 }
 
-/** If a host has several addresses and all fail, Node.js throws an AggregateError with an empty message. */
+/**
+ * Returns an error's message, or the joined messages of an AggregateError. Node.js throws an AggregateError with an empty message if all
+ * addresses of a host fail.
+ */
 function getErrorMessage(error: Error): string {
   if (error instanceof AggregateError)
     return error.errors.map((item: unknown) => (item instanceof Error ? item.message : String(item))).join(', ');
   return error.message;
 }
 
-/** Every node accepts root's RSA key. The Ed25519 key exists only if an administrator has added it. */
+/**
+ * The private keys for logging in to other nodes. Every node accepts root's RSA key. The Ed25519 key exists only if an administrator has
+ * added it.
+ */
 export const clusterPrivateKeyFiles: readonly string[] = ['/root/.ssh/id_rsa', '/root/.ssh/id_ed25519'];
 
 export interface PrivateKeys {
@@ -251,7 +261,7 @@ export interface PrivateKeys {
   readonly unusable: readonly string[];
 }
 
-/** The keys are read for each new connection, because they may be replaced while proxroll runs. */
+/** Reads SSH private keys from files. This is repeated for each new connection, because the keys may be replaced while proxroll runs. */
 export async function readPrivateKeys(files: readonly string[]): Promise<PrivateKeys> {
   const results = await Promise.all(files.map(readPrivateKey));
   return {

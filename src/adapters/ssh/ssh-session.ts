@@ -8,7 +8,10 @@ import { SshConnectError, type SshConnection } from './ssh-connection.ts';
 interface SessionRequest {
   readonly host: Host;
   readonly script: string;
-  /** The timeout starts once a channel slot is free, and includes connecting. An output handler may extend it. */
+  /**
+   * The session's timeout. It starts when an SSH channel becomes available, and includes the time to connect. An output handler may extend
+   * it.
+   */
   readonly deadlineMs: number;
   readonly getCurrentArgv: () => Argv;
 }
@@ -23,6 +26,8 @@ export interface SshSessionStreams {
 }
 
 /**
+ * Runs a script on a host over SSH.
+ *
  * @returns the script's exit code.
  * @throws ShellError if the script could not be started or did not finish.
  */
@@ -59,7 +64,7 @@ export async function runSshSession(
       case 'lost':
         throw fail('no-answer', end.detail);
       case 'aborted':
-        // The connection may be dead, so the next command opens a new one.
+        // The connection may be broken, so it is removed from the pool and the next command opens a new one.
         pool.retire(host, connection);
         throw fail('no-answer', failureReason);
       case 'not-started':
@@ -95,7 +100,11 @@ function raceWithAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T |
   });
 }
 
-/** @param signal Cancels a connection attempt that is no longer needed. */
+/**
+ * Opens an SSH connection to a machine.
+ *
+ * @param signal Cancels a connection attempt that is no longer needed.
+ */
 type OpenConnection = (node: string, address: string, signal: AbortSignal) => Promise<SshConnection>;
 
 interface PooledConnection {
@@ -140,7 +149,8 @@ export class SshConnectionPool {
     pooled.opened.then(
       (connection) => {
         pooled.ready = connection;
-        // The connection was dropped from the pool just before it became ready.
+        // If the attempt was aborted just before the connection became ready, the pool no longer holds the connection, so it is closed
+        // here.
         if (abort.signal.aborted) connection.end();
       },
       () => {

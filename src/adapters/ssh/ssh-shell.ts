@@ -32,12 +32,15 @@ import { runSshSession, SshConnectionPool, type OutputChunkHandler, type SshSess
 export interface SshShellOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
-  /** The default is `root`. Any other user runs every command through `sudo -n`. */
+  /** The user for the SSH login, by default `root`. Any other user runs every command through `sudo -n`. */
   readonly user?: string;
   readonly keyFiles?: readonly string[];
   readonly hostKeyFiles?: HostKeyFiles;
   readonly password?: string;
-  /** A trusted source, such as a UniFi controller, reported this host key fingerprint. Entries in known_hosts files take precedence. */
+  /**
+   * The host key fingerprint according to a trusted source, such as a UniFi controller. Entries in known_hosts files take precedence over
+   * it.
+   */
   readonly reportedFingerprint?: string;
   /** Accepts a host key signature with SHA-1. This is only set for network devices. */
   readonly allowSha1?: boolean;
@@ -45,7 +48,7 @@ export interface SshShellOptions {
   readonly connectTimeoutMs?: number;
   readonly keepaliveMs?: number;
   readonly keepaliveCount?: number;
-  /** The default is `sudo` for every user except root. */
+  /** Says how commands gain root privileges. By default, every user except root uses `sudo`. */
   readonly elevation?: PrivilegeElevation;
 }
 
@@ -54,12 +57,12 @@ export interface SshShell extends Shell {
 }
 
 const connectionDefaults = { port: 22, connectTimeoutMs: 10_000, keepaliveMs: 15_000, keepaliveCount: 4 };
-/** By default, sshd allows 10 sessions per connection (MaxSessions). */
+/** The number of concurrent commands per connection stays below sshd's default limit of 10 sessions (MaxSessions). */
 const maxChannels = 8;
 
 /**
- * A command's timeout starts once it has a channel slot, and includes connecting. In a batch, each command's timeout starts when the
- * previous command ends. A refusal by sudo is reported as an error of kind `login`.
+ * Creates a shell that runs commands over SSH. A command's timeout starts when an SSH channel becomes available, and includes the time to
+ * connect. In a batch, each timeout starts when the previous command ends. If sudo refuses a command, the error has the kind `login`.
  */
 export function createSshShell(options: SshShellOptions): SshShell {
   const { clock, random, user = 'root' } = options;
@@ -67,6 +70,8 @@ export function createSshShell(options: SshShellOptions): SshShell {
   const pool = new SshConnectionPool(maxChannels, (node, address, signal) => openConnection(options, node, address, user, signal));
 
   /**
+   * Runs several commands in one SSH session.
+   *
    * @returns the results up to and including the first command that exceeded its output limit.
    * @throws ShellError if the batch could not be started or ended early.
    */

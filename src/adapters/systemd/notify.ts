@@ -3,13 +3,16 @@ import { COMMAND_ENV } from '../shell/environment.ts';
 import { runLocalProgram } from '../process/local-program.ts';
 
 export interface SystemdNotifyOptions {
-  /** This is the value of NOTIFY_SOCKET. Nothing is sent if it is unset. */
+  /** The value of systemd's NOTIFY_SOCKET environment variable. If it is not set, no messages are sent. */
   readonly socket: string | undefined;
-  /** This is called for the first failure only, because a missed message is no reason to stop a run or to fill the log. */
+  /**
+   * Called the first time a message cannot be sent to systemd. Later failures are not reported, because they are harmless and would fill
+   * the log.
+   */
   readonly onFailure: (error: Error) => void;
 }
 
-/** @returns a function that sends one message and never rejects. */
+/** Returns a function that sends one message to systemd. The function's promise never rejects. */
 export function createSystemdNotifier({ socket, onFailure }: SystemdNotifyOptions): (message: string) => Promise<void> {
   let hasFailed = false;
   return async (message) => {

@@ -2,7 +2,10 @@
 import { joinLines } from '../../logging/log-line.ts';
 import { createSystemdNotifier, type SystemdNotifyOptions } from './notify.ts';
 
-/** @returns a function that sets the status without waiting. If updates arrive faster than they can be sent, the latest one wins. */
+/**
+ * Returns a function that sets the service's status line in the background. If updates arrive faster than they can be sent, only the latest
+ * one is kept.
+ */
 export function createSystemdStatusReporter(options: SystemdNotifyOptions): (status: string) => void {
   const notify = createSystemdNotifier(options);
   let pending: string | undefined;

@@ -12,14 +12,17 @@ export interface CliActionDependencies {
    */
   readonly getStopSignal: () => AbortSignal;
   /**
-   * Who started this process: a user name, or the timer. Undefined in the systemd service if a command such as `proxroll run` started it.
+   * Says who started this process: a user name, or the timer. The field is undefined if this process is the systemd service and was started
+   * by a command such as `proxroll run`.
    */
   readonly caller?: string;
   readonly setServiceStatus: (text: string) => void;
   /** Logs a problem that does not change the outcome of the command. */
   readonly warn: (text: string) => void;
   readonly listener: RunListener;
-  /** Returns the path of the written file, or `undefined` if its folder does not exist. */
+  /**
+   * Writes the metrics file for node_exporter's textfile collector. Returns the file's path, or `undefined` if its folder does not exist.
+   */
   readonly writeTextfile: (text: string) => Promise<string | undefined>;
   readonly serveMetrics: (
     address: string,

@@ -1,4 +1,4 @@
-/** Implements `CliActions` on top of a runtime and its ports. */
+/** Implements `CliActions`, the operations that the CLI commands perform on the cluster and on the saved runs. */
 import { CommandFailedError, type HostShell } from '../../clients/core/command.ts';
 import { clusterMembersQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
@@ -42,7 +42,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const runtime = globals.stages === undefined ? fullRuntime : limitToNamedStages(fullRuntime, globals.stages);
   const { store, shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
-  /** The id of a run that this process cancelled is remembered, because the run may end before it can be looked up again. */
+  /** Holds the id of the run that this process cancelled. The id is kept because the run may end before it can be looked up again. */
   let cancelledRun: string | undefined;
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
@@ -106,7 +106,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await assertTimerIsNotWaiting();
       await saveRunRequest(store, { nodes, ...requestOptions, ...omitUndefined({ plan }) });
       try {
-        // Resuming discards any pause or stop request that was left when the previous process died.
+        // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
+        // the resumed run.
         await clearControlRequest(store);
         await saveRequestingUser(store, caller);
         await startUnit();
@@ -154,7 +155,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (isRunning) return 'accepted';
       if (unfinished === undefined) return 'nothing';
       await sendControlRequest(store, 'cancel', caller);
-      // If this node reboots in the meantime, the resume marker file starts the service again, which then finishes the cancellation.
+      // The resume marker file makes the service start again after a reboot of this node, so that the cancellation is finished even then.
       await writeResumeMarker(store, unfinished.run);
       try {
         await startUnit();
@@ -170,8 +171,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   return actions;
 
   /**
-   * Refuses a manual start while the timer's service is waiting for a blocker to clear. systemd ignores a request to start an active
-   * service, so the user would mistake the timer's run for their own.
+   * Refuses a manual start if the timer has already started the service and the service is waiting for failed checks to pass. systemd
+   * ignores a request to start an active service, so the user would mistake the timer's run for their own.
    */
   async function assertTimerIsNotWaiting(): Promise<void> {
     const start = await readLastStartAttempt(store);
@@ -184,7 +185,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     );
   }
 
-  /** @throws CommandRefusedError if systemd rejects the start. */
+  /**
+   * Starts `proxroll.service`.
+   *
+   * @throws CommandRefusedError if systemd rejects the start.
+   */
   async function startUnit(): Promise<void> {
     try {
       await startProxrollService(localShell);
@@ -200,7 +205,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   }
 }
 
-/** @throws CommandRefusedError if a stage does not exist. */
+/**
+ * Restricts the run to the stages named on the command line.
+ *
+ * @throws CommandRefusedError if a stage does not exist.
+ */
 function limitToNamedStages(runtime: Runtime, names: readonly string[]): Runtime {
   const known = listStageNames(runtime.stages);
   const unknownName = names.find((name) => !known.includes(name));

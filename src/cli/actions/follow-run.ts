@@ -21,14 +21,17 @@ import { CommandRefusedError } from '../errors.ts';
 
 const pollIntervalMs = 1000;
 /**
- * The local node ends all sessions half a second after its reboot is scheduled. Polling must be faster, so that the user is told in time.
+ * The journal is polled this often while the local node is about to reboot. The node ends all sessions half a second after the reboot is
+ * scheduled, and the user must be informed before then.
  */
 const rebootPollIntervalMs = 200;
-/** Fast polling stops after this time: by then the reboot has either been scheduled, or its step is delayed and may take much longer. */
+/**
+ * Fast polling stops after this time. By then, the reboot has either been scheduled, or it is delayed and may not happen for a long time.
+ */
 const fastPollingDurationMs = 60_000;
 /** systemd does not answer for a moment while it is being upgraded, so errors are tolerated for this long. */
 const systemdTimeoutMs = 60_000;
-/** A service that was restarted needs a moment to pick up its run again. */
+/** After the service has restarted, it gets this much time to resume its run. */
 const serviceRestartGraceMs = 10_000;
 
 /**

@@ -19,7 +19,9 @@ export interface NotificationReceiverSet {
   readonly host: string;
   readonly receivers: readonly NotificationReceiver[];
   readonly logins: CredentialsByConfigKey;
-  /** These problems with secrets were found without contacting any receiver or controller. */
+  /**
+   * Lists the problems found while reading the secrets, such as a missing file. No notification receiver or UniFi controller was contacted.
+   */
   readonly problems: readonly SecretProblem[];
   /** Removes every configured secret from a text. */
   readonly redact: (text: string) => string;
@@ -63,7 +65,7 @@ function redactMessage(message: NotificationMessage, redact: (text: string) => s
   return { ...message, outcome: redact(outcome), text: redact(text), facts: redactDeep(facts, redact), ...briefField };
 }
 
-/** Probes the receivers, and returns every problem with its position in the configuration file. */
+/** Tests the connection to each notification receiver, and returns every problem with its position in the configuration file. */
 export async function findReceiverProblems(
   loaded: NotificationReceiverSet,
   config: Config,

@@ -8,7 +8,7 @@ import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.t
 import { CommandRefusedError } from '../errors.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 
-/** Scrapes reuse the metrics for this long, so that frequent scrapes do not put load on the nodes. */
+/** Metrics are cached for this long, so that frequent Prometheus scrapes do not put load on the nodes. */
 const metricsCacheMs = 5 * 60_000;
 
 export function createMetricsActions(

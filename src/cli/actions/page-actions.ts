@@ -18,7 +18,11 @@ import { listProblemsAcceptedByResume } from '../commands/resume.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
 
-/** @param line The request from the web server process. It is untrusted, because that process could be compromised. */
+/**
+ * Handles one action that a user requested in the web UI.
+ *
+ * @param line The request from the web server process. It is untrusted, because that process could be compromised.
+ */
 export async function handlePageActionRequest(
   session: CliSession,
   line: string,
@@ -89,7 +93,7 @@ async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebU
   };
 }
 
-/** Package lists are not refreshed while a run is unfinished, because that run refreshes them itself. */
+/** Builds a new plan. The package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */
 async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
   const blockingRun = await findBlockingRun(actions);
   return actions.plan({ nodes: [], ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}) });
@@ -104,12 +108,14 @@ async function pause(session: CliSession, run: string): Promise<WebUiActionResul
 }
 
 /**
- * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem
- * that the user has not seen.
+ * Resumes a run on request from the web UI.
+ *
+ * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem that the user
+ * has not seen.
  */
 async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAction, { wish: 'resume' }>): Promise<WebUiActionResult> {
   const actions = await session.connect();
-  // The service is checked first: if it is not active, the journal cannot change after it has been read.
+  // The service's state is read before the journal, because an inactive service cannot change the journal after it has been read.
   const isServiceActive = await actions.isServiceActive();
   const state = await getUnfinishedRunById(session, run);
   if (isServiceActive) return { said: 'The run is already in progress' };
@@ -160,7 +166,11 @@ async function approve(session: CliSession, plan: string): Promise<WebUiActionRe
   return { said: `The plan is approved, and the timer runs it at ${formatDateTime(next.startsMs)}` };
 }
 
-/** @throws CommandRefusedError if somebody wrote the cluster's hold file by hand. The page must not replace or remove such a file. */
+/**
+ * Protects a hold file that an administrator wrote by hand, which the web UI must not replace or remove.
+ *
+ * @throws CommandRefusedError if the cluster has such a hold file.
+ */
 async function assertNoManualHold(session: CliSession): Promise<void> {
   const files = await (await session.connectForRecords()).readHoldFiles(undefined);
   const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
@@ -173,7 +183,11 @@ async function assertNoManualHold(session: CliSession): Promise<void> {
   );
 }
 
-/** @throws CommandRefusedError if this run is no longer the unfinished one. */
+/**
+ * Returns the state of the unfinished run with this id.
+ *
+ * @throws CommandRefusedError if that run has already ended.
+ */
 async function getUnfinishedRunById(session: CliSession, run: string): Promise<RunState> {
   const state = await findNewestUnfinishedRun(await session.connectForControl());
   if (state?.run !== run) throw new CommandRefusedError(`run ${run} has already ended`, '', 'reload the page');

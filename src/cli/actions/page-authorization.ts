@@ -31,7 +31,8 @@ export async function performPageActionIfAuthorized(
   session.globals = { ...session.globals, caller: name };
   let answer: WebUiActionResult;
   try {
-    // Privileges on the whole cluster cover every scope, so an administrator's request does not depend on reading the plan or the journal.
+    // If the user has the privileges on the whole cluster, the affected nodes and guests are not looked up. An administrator can therefore
+    // act even if the plan or the journal cannot be read.
     const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
     const missing = missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish));
     if (missing.length > 0)
@@ -60,8 +61,8 @@ function toRefusal(error: unknown): Extract<WebUiActionResult, { refused: string
 }
 
 /**
- * Hides details from an account that may not audit the whole cluster, because refusals and resume notes can name any node or
- * guest. The reason for a refusal goes to the log instead.
+ * Removes the details from an action's result if the user may not audit the whole cluster, because those details can name any node or
+ * guest. If the action was refused, the reason is logged instead.
  */
 function redactAnswer(
   session: CliSession,

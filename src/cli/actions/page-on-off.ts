@@ -13,18 +13,22 @@ import { resolveHostnameQuery } from '../../stages/pve/clients/boot/next-boot.ts
 import type { WebUiStatus } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors.ts';
 
-/** The first start can be slow, because the program has to be read from disk. */
+/** The web UI gets this long to respond, because its first start can be slow while the program is read from disk. */
 const pageStartTimeoutMs = 60_000;
 
-/** @param configuredUrl The `web_address` setting. */
+/**
+ * Returns whether the web UI is enabled, and its URL.
+ *
+ * @param configuredUrl The `web_address` setting.
+ */
 export async function readWebUiStatus(localShell: HostShell, configuredUrl: string): Promise<WebUiStatus> {
   return { state: await runQuery(localShell, webUiStateQuery), address: getWebUiUrl(await resolveProxmoxUrl(localShell, configuredUrl)) };
 }
 
 /**
- * Starts the page and verifies that it answers. Calling this again is harmless.
+ * Enables the web UI and verifies that it responds. It is safe to call this if the web UI is already enabled.
  *
- * @throws CommandRefusedError if the page does not work. It is turned off again in that case.
+ * @throws CommandRefusedError if the web UI does not work, after disabling it again.
  */
 export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<WebUiStatus> {
   const next = 'check the log: journalctl -b -u "proxroll-page*"; then repeat the command';
@@ -48,15 +52,19 @@ export async function turnPageOn(localShell: HostShell, http: Http, configuredUr
   return { ...facts, ...omitUndefined({ rule, silence: await probePage(http, facts.address) }) };
 }
 
-/** Returns a command that opens the page to the same networks as the Proxmox VE web interface, or `undefined` if the firewall is off. */
+/**
+ * Returns a command that allows access to the web UI from the same networks as the Proxmox VE web interface, or `undefined` if the firewall
+ * is off.
+ */
 async function suggestFirewallRule(localShell: HostShell): Promise<string | undefined> {
   if (!valueOrDefault(await tryQuery(localShell, firewallEnabledQuery), false)) return undefined;
   const [{ ownNode }, hasManagementSet] = await Promise.all([
     readClusterMembers(localShell),
     tryQuery(localShell, hasManagementIpSetQuery),
   ]);
-  // The firewall adds the local network to the `management` IP set by itself. If the network is unknown, the rule contains YOUR_NETWORK,
-  // which Proxmox VE rejects, so pasting the rule unchanged opens nothing.
+  // The `management` IP set is preferred, and the firewall automatically includes the local network in it. Without that set, the local
+  // network is used. If that network is unknown, the rule contains the placeholder YOUR_NETWORK, which Proxmox VE rejects, so that pasting
+  // the rule unchanged is harmless.
   const source = valueOrDefault(hasManagementSet, false)
     ? '+management'
     : valueOrDefault(await tryQuery(localShell, firewallLocalNetworkQuery), 'YOUR_NETWORK');
@@ -71,7 +79,10 @@ async function resolveProxmoxUrl(localShell: HostShell, configuredUrl: string): 
   return buildProxmoxWebUrl(ownNode, address, await tryQuery(localShell, resolveHostnameQuery(ownNode)));
 }
 
-/** Returns why the page does not answer, or `undefined` if it does. A working page answers 401, because no login is sent. */
+/**
+ * Returns why the web UI does not respond, or `undefined` if it works. A working web UI responds with 401, because this request has no
+ * credentials.
+ */
 async function probePage(http: Http, origin: string): Promise<string | undefined> {
   try {
     const { status } = await http.send({

@@ -40,7 +40,7 @@ export function toReadOnlyRuntime(runtime: Runtime): Runtime {
 }
 
 /**
- * Returns what a run would find and do now.
+ * Inspects the cluster, and returns the check results and the plan for a run that would start now.
  *
  * @throws CommandRefusedError if a named node does not exist.
  */
@@ -82,7 +82,10 @@ export async function listClusterHoldFindings({ ports: { shell, clock } }: Runti
   return hold === undefined ? [] : [buildClusterHoldFinding(hold)];
 }
 
-/** The scope includes the temporary changes of an unfinished run, so that the checks do not report them as blockers. */
+/**
+ * Builds the input for the preflight checks. It includes the temporary changes made by an unfinished run, so that the checks do not report
+ * those changes as problems.
+ */
 export async function buildPreflightCheckScope(runtime: Runtime, only: readonly string[]) {
   const unfinished = await findReadableUnfinishedRun(runtime);
   return {
@@ -96,7 +99,7 @@ async function findReadableUnfinishedRun(runtime: Runtime) {
   try {
     return await findUnfinishedRun(runtime.ports.store);
   } catch (error) {
-    // The checks must still run. A damaged journal is reported when a run is started.
+    // A damaged journal is ignored here, so that the checks can still run. The damage is reported when a run is started.
     if (error instanceof JournalDamagedError) return undefined;
     throw error;
   }

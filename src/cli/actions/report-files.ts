@@ -15,7 +15,7 @@ export async function tryRenderHtmlReport(store: StateStore, run: string, redact
   try {
     return redact(renderHtmlReport(await loadRunReport(store, run)));
   } catch {
-    // The same error is reported when the report files are written at the end of the run.
+    // The error is ignored here, because it occurs again and is reported when the report files are written at the end of the run.
     return undefined;
   }
 }
@@ -26,8 +26,8 @@ async function loadRunReport(store: StateStore, run: string): Promise<RunReport>
 }
 
 /**
- * Writes or replaces all three files. It never throws, because the report must not change how a run ends and can be generated
- * from the journal again.
+ * Writes a run's report as text, JSON and HTML, replacing existing files. This function never throws, because a missing report must not
+ * change the run's outcome and can be generated again from the journal.
  */
 export async function writeReportFiles(store: StateStore, run: string, redact: (text: string) => string): Promise<ReportWriteResult> {
   try {

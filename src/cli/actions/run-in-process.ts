@@ -44,10 +44,10 @@ export async function executeRunInProcess(
   });
   if (outcome.kind === 'needs-operator') listener.onOperatorNeeded(outcome.state);
   else listener.onEnd(outcome);
-  // The saved request is kept as long as its run is, or may be, unfinished.
+  // The saved command-line options of the run (the run request) are kept if the run is, or may be, unfinished.
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
   if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
-  // If another local process holds the lock, the request belongs to that process.
+  // If another process on this node holds the lock, the saved run request belongs to that process and must not be deleted.
   if (outcome.kind === 'busy' && outcome.holder !== localLockHolder) await deleteUnusedRunRequest(runtime.ports.store, warn);
   if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
     const written = await writeReportFiles(runtime.ports.store, outcome.state.run, redact);

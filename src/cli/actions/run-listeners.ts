@@ -23,9 +23,11 @@ const urgentFlushTimeoutMs = 5_000;
 const pauseMessageDelayMs = 60_000;
 
 /**
+ * Creates the listener that sends notifications about a run.
+ *
  * @param host The local node's name, which is used until the cluster has been discovered.
  * @param webAddress The `web_address` setting.
- * @param hasPage True if the web page is turned on.
+ * @param hasPage True if the web UI is enabled.
  */
 export function createNotificationListener(
   { notify: send, ...notifier }: Notifier,

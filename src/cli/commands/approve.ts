@@ -58,7 +58,10 @@ export async function approveSavedPlan(actions: CliActions, digest: string): Pro
   await actions.approve(digest);
 }
 
-/** Connects without the maintenance windows, because they do not matter for a plan that is executed later. */
+/**
+ * Connects to the cluster with the maintenance windows removed from the configuration. Whether a window is open now does not matter for a
+ * plan that is executed later.
+ */
 export async function connectIgnoringMaintenanceWindows(session: CliSession): Promise<CliActions> {
   return session.environment.connect(session.globals, { ...(await session.config()), windows: [] }, 'cluster');
 }

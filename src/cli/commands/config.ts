@@ -68,7 +68,10 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** The rule allows every command, because a user who may install packages and write systemd units cannot be restricted anyway. */
+/**
+ * Formats a sudoers file that lets the user run every command. A narrower rule would add no security, because a user who may install
+ * packages and write systemd units can gain full root access anyway.
+ */
 function formatSudoersFile(user: string): string {
   return [
     `# This makes ${user} as good as root on this node: protect its SSH key like root's. Made by: proxroll config sudoers`,
@@ -79,11 +82,11 @@ function formatSudoersFile(user: string): string {
 
 interface ReferenceCheckResult {
   readonly problems: readonly ConfigProblem[];
-  /** Notes point out settings that look suspicious but may be intended. */
+  /** Warnings about settings that look suspicious but may be intended. */
   readonly notes: readonly ConfigProblem[];
 }
 
-/** Compares what the configuration refers to with the files, servers and guests that exist. */
+/** Checks that the files, servers and guests named in the configuration exist. */
 async function checkReferences(session: CliSession, config: Config): Promise<ReferenceCheckResult> {
   const { environment, globals } = session;
   const problems = await checkSecretsAndReceivers(session, config);
@@ -112,7 +115,7 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
 
 /** Checks that the secrets can be read and the receivers can be reached. It sends no notifications. */
 async function checkSecretsAndReceivers({ environment, globals }: CliSession, config: Config): Promise<readonly ConfigProblem[]> {
-  // The default receiver is not checked: a node may have no sendmail.
+  // The default notification receiver (local mail) is not checked, because a node may not have sendmail installed.
   const usesDefaultReceivers = Object.keys(config.receivers).length === 0 || isDeepStrictEqual(config.receivers, defaultReceivers);
   const needsSecrets =
     listUnifiControllers(config).length > 0 || Object.keys(config.certificates).length > 0 || getPrometheusConfig(config) !== undefined;
@@ -123,7 +126,10 @@ async function checkSecretsAndReceivers({ environment, globals }: CliSession, co
   return findReceiverProblems(usesDefaultReceivers ? { ...checked, receivers: [] } : checked, config, file);
 }
 
-/** Reads the cluster's nodes and guests from `/etc/pve`. Returns `undefined` on other machines, or without root. */
+/**
+ * Reads the cluster's nodes and guests from `/etc/pve`. Returns `undefined` if this machine is not a Proxmox VE node or the user is not
+ * root.
+ */
 async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>): Promise<KnownNodesAndGuests | undefined> {
   const tryRead = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
   const queryFile = async <T>(query: Query<T>): Promise<T | undefined> => {
@@ -133,7 +139,8 @@ async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>):
   };
   const [members, placements] = await Promise.all([queryFile(clusterMembersQuery), queryFile(guestLocationsQuery)]);
   if (members === undefined || placements === undefined) return undefined;
-  // A cluster member that has not connected to its cluster since boot looks like a standalone node, so its lists would be incomplete.
+  // A cluster member that has not reached its cluster since boot looks like a standalone node. Nothing is returned then, because the lists
+  // of nodes and guests would be incomplete.
   if (members.kind === 'lone' && (await tryRead('/etc/pve/corosync.conf')) !== undefined) return undefined;
   const guests = placements.map(async ({ vmid, kind, node }) => {
     const text = await tryRead(`/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`);

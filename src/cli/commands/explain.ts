@@ -43,7 +43,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** Returns the explanations of all checks, then of all pauses, then of the exit codes. */
+/** Maps each code that `proxroll explain` accepts to its explanation: first the check codes, then the pause codes, then the exit codes. */
 export function getExplanationsByCode(): ReadonlyMap<string, ProblemCodeExplanation> {
   const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
   return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);

@@ -32,7 +32,7 @@ interface HoldTarget {
   readonly release: string;
 }
 
-/** Adds `hold` and `unhold`. A hold is a file on a node that tells runs to skip it. */
+/** Adds the `hold` and `unhold` commands. A hold is a file on a node that excludes the node from patching. */
 export function addHoldCommands(program: Command, session: CliSession): void {
   program
     .command('hold')
@@ -54,7 +54,11 @@ export function addHoldCommands(program: Command, session: CliSession): void {
     .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
 }
 
-/** @throws CommandRefusedError unless exactly one of a node name and `--cluster` is given. */
+/**
+ * Determines whether a hold applies to one node or to the cluster.
+ *
+ * @throws CommandRefusedError unless exactly one of a node name and `--cluster` is given.
+ */
 function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions, 'cluster'>): HoldTarget {
   if ((node === undefined) !== (cluster === true))
     throw new CommandRefusedError(
@@ -112,9 +116,9 @@ function toTargetJson({ node }: HoldTarget) {
 }
 
 /**
- * Asks before a hold that somebody wrote by hand is replaced or removed.
+ * Asks for confirmation before replacing or removing a hold file that an administrator wrote by hand.
  *
- * @throws CommandRefusedError if confirmation is needed but cannot be asked for.
+ * @throws CommandRefusedError if confirmation is needed but the session is not interactive.
  */
 async function confirmHoldChange(
   session: CliSession,
@@ -142,7 +146,11 @@ function summarizeHoldFile({ text }: HoldFacts): string {
   return toSingleLine(formatHoldSummary(text)) || 'an empty file';
 }
 
-/** @throws CommandRefusedError if the text is not a valid time, or is in the past. */
+/**
+ * Parses the value of `--until`, the time at which a hold expires.
+ *
+ * @throws CommandRefusedError if the text is not a valid time, or is in the past.
+ */
 function parseHoldEnd(node: string, text: string, nowMs: number): number {
   const what = `${node} was not put on hold`;
   const now = `the time on this node is ${formatDateTime(nowMs)}`;

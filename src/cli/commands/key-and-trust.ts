@@ -46,7 +46,7 @@ interface PresentedKey {
   accept(): Promise<void>;
 }
 
-/** A target is a machine or a UniFi controller, together with the keys that it presents now. */
+/** Describes a machine or UniFi controller that the user wants to trust, with the host keys or certificate that it currently presents. */
 interface TrustTarget {
   readonly id: string;
   readonly name: string;
@@ -57,10 +57,14 @@ interface TrustTarget {
   readonly trusted: readonly string[];
 }
 
-/** @throws CommandRefusedError if the fingerprint does not match, or if it needs a confirmation that cannot be asked for. */
+/**
+ * Stores a host key or certificate as trusted, once the user has confirmed its fingerprint.
+ *
+ * @throws CommandRefusedError if the fingerprint does not match, or if confirmation is needed but the session is not interactive.
+ */
 async function trust(session: CliSession, target: TrustTarget, { fingerprint, json }: TrustOptions): Promise<void> {
   const { id, name, address, what, presented, trusted } = target;
-  // Some browsers show a certificate's fingerprint in lower case.
+  // The upper-case form is also accepted, because some browsers show a certificate's fingerprint in lower case.
   const wanted = [fingerprint, fingerprint?.toUpperCase()];
   const candidates = presented.filter((candidate) => fingerprint === undefined || wanted.includes(candidate.fingerprint));
   const known = candidates.find((candidate) => trusted.includes(candidate.fingerprint));
@@ -89,7 +93,11 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
   else session.print(`${name} (${address}) is trusted with the ${what} ${key.fingerprint}.`);
 }
 
-/** @throws CommandRefusedError if the controller does not answer. */
+/**
+ * Looks up a UniFi controller by name or host, and fetches its certificate.
+ *
+ * @throws CommandRefusedError if the controller does not respond.
+ */
 async function findControllerTarget(name: string, config: Config, keys: MachineTrustStore): Promise<TrustTarget | undefined> {
   const [controllerName, controller] = listUnifiControllers(config).find(([candidate, { host }]) => [candidate, host].includes(name)) ?? [];
   if (controllerName === undefined || controller === undefined) return undefined;
@@ -118,9 +126,14 @@ function formatSshLogin({ user, address, port }: SshMachine): string {
   return `${port === undefined ? '' : `-p ${port} `}${user}@${address}`;
 }
 
-/** @throws CommandRefusedError if the name matches no machine or several, or if the machine does not answer. */
+/**
+ * Looks up a machine by name, and fetches its SSH host keys.
+ *
+ * @throws CommandRefusedError if the name matches no machine or several, or if the machine does not respond.
+ */
 async function getMachineTarget(name: string, config: Config, keys: MachineTrustStore): Promise<TrustTarget> {
-  // Any IP address may be a UniFi device, because only the controller knows the addresses of its devices.
+  // Any IP address is accepted as a possible UniFi device, because device addresses are known only to the controller and are not in the
+  // configuration.
   const logins = isIP(name) === 0 ? [] : listUnifiControllers(config).flatMap(([, { ssh }]) => ssh ?? []);
   const all: readonly SshMachine[] = [
     ...listSshMachines(config),

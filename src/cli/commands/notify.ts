@@ -75,7 +75,10 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** Sends the plan of the next run if the timer starts it within a day. Returns a sentence that says what was done, and why. */
+/**
+ * Sends a notification with the plan of the next run, if the timer starts that run within a day. Returns a sentence that says whether the
+ * plan was sent, and why.
+ */
 async function announceNextRun(session: CliSession): Promise<string> {
   const config = await session.config();
   if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';

@@ -53,7 +53,11 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** @param isGuessed True if `web_address` is not configured, so that the host name in the address is a guess. */
+/**
+ * Formats the message that is shown after the web UI has been enabled.
+ *
+ * @param isGuessed True if `web_address` is not configured, so that the host name in the address is a guess.
+ */
 function formatPageOnMessage({ address, silence: failure, rule }: WebUiStatus, isGuessed: boolean): string {
   const advice = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
   return [

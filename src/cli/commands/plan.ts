@@ -43,7 +43,7 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
   session.setRunScope(scope);
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
-  // Package lists are not refreshed while a run is unfinished, because that run refreshes them itself.
+  // If there is an unfinished run, the package lists are not refreshed here, because that run refreshes them itself.
   const refreshOption =
     blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatPackageListRefreshNotice(machines)) } : {};
   const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
@@ -68,7 +68,11 @@ async function showPlanDiff(session: CliSession, first: string, second: string, 
   else session.print(formatPlanDifferences(differences, session.textOptions()));
 }
 
-/** @throws CommandRefusedError if there is no such plan, or if the file does not contain one. */
+/**
+ * Loads the plan named on the command line: `now`, the digest of a saved plan, or a file.
+ *
+ * @throws CommandRefusedError if there is no such plan, or if the file does not contain one.
+ */
 async function loadPlanArgument(session: CliSession, name: string): Promise<Plan> {
   if (name === 'now') return (await (await session.connect()).plan({ nodes: [] })).plan;
   if (/^[0-9a-f]{12}$/.test(name)) {
@@ -85,7 +89,9 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
   return plan;
 }
 
-/** The file may come from another machine or another release, so only the fields that are compared are validated. */
+/**
+ * A plan file may come from another machine or another release, so the schema below validates only the fields needed to compare two plans.
+ */
 const stringList = z.array(z.string());
 const comparablePlanSchema = z.looseObject({
   tracks: z.array(

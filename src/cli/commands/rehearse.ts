@@ -44,7 +44,10 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     });
 }
 
-/** Only a file that an earlier rehearsal saved may be overwritten. This is checked first, because a rehearsal can take long. */
+/**
+ * Refuses to overwrite a file unless an earlier rehearsal (a simulated run) saved it. The check happens before the rehearsal, which can
+ * take a long time.
+ */
 async function assertSafeToOverwrite(session: CliSession, file: string): Promise<void> {
   let text: string;
   try {
@@ -59,10 +62,17 @@ async function assertSafeToOverwrite(session: CliSession, file: string): Promise
     throw new CommandRefusedError(`${file} already exists and is not a saved rehearsal`, '', 'give --save a different file name');
 }
 
-/** Parsing YAML needs many times the file's size in memory. Even a cluster with thousands of guests stays well below this limit. */
+/**
+ * The size limit of a scenario file, because parsing YAML needs many times the file's size in memory. Even a cluster with thousands of
+ * guests stays well below this limit.
+ */
 const maxScenarioLength = 8 * 1024 ** 2;
 
-/** @throws CommandRefusedError if the file cannot be read or is too large. */
+/**
+ * Reads the text of a scenario file.
+ *
+ * @throws CommandRefusedError if the file cannot be read or is too large.
+ */
 async function readScenario(session: CliSession, file: string): Promise<string> {
   const expected = 'a file written by --save';
   const text = await readFileArgument(session.environment, file, expected);
@@ -74,7 +84,11 @@ async function readScenario(session: CliSession, file: string): Promise<string> 
 /** Every scenario file that `--save` writes begins with this text. */
 const savedScenarioPrefix = '# The twin of ';
 
-/** @throws CommandRefusedError if a fault or the scenario file is invalid. */
+/**
+ * Implements `proxroll rehearse`, which simulates a run on a copy of the cluster.
+ *
+ * @throws CommandRefusedError if a requested fault or the scenario file is invalid.
+ */
 export async function runRehearseCommand(
   session: CliSession,
   { fail = [], everySingleFault, seed, save, scenario }: RehearseOptions,
@@ -123,10 +137,12 @@ export async function runRehearseCommand(
   }
 }
 
-/** With more guests than this a rehearsal takes noticeably long, so its size is announced first. */
+/** Simulating a cluster with more guests than this is slow, so the user is told the cluster's size before the simulation starts. */
 const largeClusterGuestCount = 300;
 
-/** Only the first few problems are shown, because a file of the wrong kind has one in every line. */
+/**
+ * Joins the first few problems into one line. The rest are only counted, because a file of the wrong kind causes a problem on every line.
+ */
 function summarizeProblems(problems: readonly string[], maxCount = 3): string {
   const omittedCount = problems.length - maxCount;
   return `${problems.slice(0, maxCount).join('; ')}${omittedCount > 0 ? `; and ${omittedCount} more` : ''}`;
@@ -139,7 +155,7 @@ function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, 
     case 'finished':
     case 'goes-on':
     case 'nothing-to-do':
-      // If a requested fault never occurred, the rehearsal proves nothing about it.
+      // The command fails if a requested fault was never triggered, because the simulation then did not test that fault.
       return unstruck.length === 0 ? Exit.ok : Exit.bug;
     case 'blocked':
       return Exit.blocked;
@@ -157,12 +173,14 @@ function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, 
   }
 }
 
-/** Progress is shown only once a rehearsal has taken this long. */
+/** A progress line appears only after the simulated run has been going for this long. */
 const progressDelayMs = 2000;
-/** A terminal overwrites the progress line, but a log keeps every line, so a log is updated less often. */
+/**
+ * Progress is printed less often to a log than to a terminal, because a terminal overwrites the previous line and a log keeps every line.
+ */
 const [terminalIntervalMs, logIntervalMs] = [1000, 15_000];
 
-/** The remaining time cannot be estimated from less progress than this. */
+/** The remaining time is estimated only after this fraction of the work is done. */
 const minShareForEstimate = 0.005;
 
 /** Prints the progress of a slow rehearsal and its estimated remaining time to stderr. */
@@ -170,7 +188,10 @@ export class RehearsalProgressPrinter {
   readonly #err: Terminal;
   readonly #clock: Clock;
   readonly #startedMs: number;
-  /** The estimate starts again with each phase, because planning, nodes and single faults advance at unrelated speeds. */
+  /**
+   * Records when the current phase began. The remaining time is estimated per phase, because planning, simulating the nodes and injecting
+   * faults progress at different speeds.
+   */
   #phaseStart: { readonly of: RehearsalProgress['of']; readonly share: number; readonly atMs: number } | undefined;
   #lastPrintedMs = Number.NEGATIVE_INFINITY;
 

@@ -12,7 +12,8 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the outcome as JSON')
     .action(async ({ json }: { json?: true }) => {
       const actions = await session.connect();
-      // The service is checked first. Otherwise a run that ends between the two reads would look interrupted, and a new run would start.
+      // The service's state is read before the journal. In the other order, a run that ends between the two reads would look interrupted,
+      // and a new run would be started.
       const isRunning = await actions.isServiceActive();
       const state = await findNewestUnfinishedRun(actions);
       if (state === undefined) {
@@ -28,7 +29,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** Lists the problems that resuming accepts. The run does not pause for them again. */
+/** Lists the problems that the user accepts by resuming a paused run. The run will not pause for those problems again. */
 export function listProblemsAcceptedByResume({ phase, paused, guests }: RunState): readonly string[] {
   if (phase !== 'paused' || paused === undefined) return [];
   const getTitle = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;

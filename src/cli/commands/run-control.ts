@@ -74,7 +74,10 @@ export function addCancelCommands(program: Command, session: CliSession): void {
     });
 }
 
-/** Asks the systemd service to cancel the run. There the cancellation has no time limit, and continues if this terminal is closed. */
+/**
+ * Asks the systemd service to cancel the run. The service does the work, so that the cancellation has no time limit and continues if this
+ * terminal is closed.
+ */
 async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions): Promise<void> {
   const actions = await session.connectForRecords();
   if ((await actions.cancel()) === 'nothing') {

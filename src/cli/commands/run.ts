@@ -67,7 +67,8 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
       throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
   }
   session.exit = printRunOutcome(session, outcome, json === true);
-  // If an unfinished run is the blocker, the exit code says whether it is busy or paused, as in `check` and `plan`.
+  // If an unfinished run prevented the start, the exit code says whether that run is active or paused, as it does for `proxroll check` and
+  // `proxroll plan`.
   if (outcome.kind === 'blocked') session.exit = (await findBlockingRun(actions))?.exit ?? session.exit;
 }
 
@@ -160,7 +161,7 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
   return true;
 }
 
-/** Estimates the time from shutting the guests down until their node is back and starts them again. */
+/** Estimates how long guests are down if they are shut down for their node's reboot, based on earlier runs. */
 function formatExpectedDowntime(earlier: readonly RunState[]): string {
   const estimates = buildStepDurationStats(earlier);
   const durations = (['stop-guests', 'reboot'] as const).map((kind) => estimates.estimate('', kind));

@@ -12,9 +12,9 @@ export function aptUpdateArgv(): Argv {
 }
 
 /**
- * Classifies why apt failed.
+ * Describes why apt failed.
  *
- * - `locked`: Another process holds the lock, which is temporary.
+ * - `locked`: Another process holds apt's lock, so a later attempt may succeed.
  * - `unauthorised`: The repository requires a subscription.
  * - `renamed`: The repository changed a field of its release file, and the administrator has to accept the change.
  */
@@ -23,11 +23,11 @@ export type AptFailure =
   | { readonly kind: 'interrupted' }
   | { readonly kind: 'unauthorised'; readonly repository: string }
   | { readonly kind: 'no-space' }
-  /** `field` uses apt's spelling: `Label`, `Origin`, `Codename`, `Suite` or `Version`. */
+  /** `field` names the changed field of the repository's release file: `Label`, `Origin`, `Codename`, `Suite` or `Version`. */
   | { readonly kind: 'renamed'; readonly repository: string; readonly field: string; readonly from: string; readonly to: string }
   | { readonly kind: 'other' };
 
-/** Matches apt's messages under `LC_ALL=C`, either in a command's output or in the log of its unit. */
+/** Determines why apt failed from its English (`LC_ALL=C`) messages. The text may be a command's output or the log of a systemd unit. */
 export function classifyAptFailure(result: Pick<CommandResult, 'stdout' | 'stderr'>): AptFailure {
   const text = `${result.stdout}\n${result.stderr}`;
   if (lockErrorPattern.test(text)) return { kind: 'locked', by: findLockHolder(text) ?? 'another process' };
@@ -35,7 +35,7 @@ export function classifyAptFailure(result: Pick<CommandResult, 'stdout' | 'stder
   const [, refused] = /^(?:[EW]: (?:Failed to fetch )?|Err:\d+ )(\S+) .*\b401 +Unauthorized/m.exec(text) ?? [];
   if (refused !== undefined || /401 +Unauthorized/.test(text))
     return { kind: 'unauthorised', repository: stripCredentials(refused ?? 'unnamed') };
-  // For a change that it accepts, apt prints a notice instead of this error.
+  // Only the error line (`E:`) is matched. If apt accepts a change to a repository's release file, it prints a notice instead.
   const [, repository, field, from, to] =
     /^E: Repository '([^'\n]+)' changed its '(\w+)' value from '([^'\n]*)' to '([^'\n]*)'$/m.exec(text) ?? [];
   if (repository !== undefined && field !== undefined && from !== undefined && to !== undefined)
@@ -71,8 +71,9 @@ export const fetchedRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQ
 );
 
 /**
- * Lists all configured repositories. Without `--no-release-info`, apt omits the repositories that it has never fetched, such as the
- * enterprise repository on a node without a subscription. With that option, apt reports neither their origin nor whether they are trusted.
+ * Lists all configured repositories. `--no-release-info` is needed to include those that apt has never fetched, such as the enterprise
+ * repository on a node without a subscription. The drawback is that apt then reports neither a repository's origin nor whether it is
+ * trusted.
  */
 export const configuredRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'apt-get', 'indextargets', '--no-release-info', '--format', targetFormat, 'Created-By: Packages'),
@@ -98,7 +99,7 @@ function parseRepositories(
       throw createUnparsableOutputError(source, 'a repository', line);
     const [suite = '', codename = ''] = release.split(' ').map(emptyIfUnexpanded);
     const codenameField = codename === '' || codename === suite ? {} : { codename };
-    // A flat repository has no component, so apt prints the unexpanded field name.
+    // A flat repository has no component. For such a repository, apt prints the literal placeholder `$(COMPONENT)`.
     return {
       uri: stripCredentials(uri),
       suite,
@@ -138,9 +139,9 @@ export const aptUpgradeEnvironment = {
 } as const;
 
 /**
- * Excludes phased updates, so that all nodes install the same packages that were simulated. Normally the machine id decides which host gets
- * a phased update. However, apt always installs phased updates when it detects a chroot, and it mistakes the sandbox of proxroll.service
- * for one (seen with apt 3.0).
+ * These options exclude phased updates, so that every node installs exactly the packages that the simulation listed. Normally the machine
+ * id decides whether a host gets a phased update. However, apt always installs phased updates in a chroot, and it mistakes the sandbox of
+ * proxroll.service for a chroot (seen with apt 3.0).
  */
 export const skipPhasedUpdatesOptions: readonly string[] = ['-o', 'APT::Get::Never-Include-Phased-Updates=true'];
 
@@ -171,8 +172,8 @@ export function aptInstallArgv(name: string, reinstall = false): Argv {
 }
 
 /**
- * apt marks packages named on its command line as manually installed, so `autoremove` would never remove them. This option keeps the
- * existing mark. Source: pkgDepCache::MarkInstall_StateChange; apt before 2.1 ignores it.
+ * These options keep a package marked as automatically installed. By default, apt marks every package named on its command line as manually
+ * installed, so that `autoremove` never removes it. apt before 2.1 ignores the option. Source: pkgDepCache::MarkInstall_StateChange.
  */
 const keepAutoMarkOptions = ['-o', 'APT::Get::Mark-Auto=true'] as const;
 

@@ -3,7 +3,7 @@ import { compareVersions } from '../../model/packages/version.ts';
 import { readOnlyCommand } from '../core/command.ts';
 import { textQuery, type Query } from '../core/query.ts';
 
-/** apt downloads the changelog over the network. */
+/** This timeout allows for apt downloading the changelog over the network. */
 const changelogTimeoutMs = 20_000;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Reads the modification times of the package files that apt has downloaded. apt copies each time from the server, so it shows when the
- * package was published. The publication time is the best available source for the age of a security fix.
+ * Reads the modification times of the package files that apt has downloaded. apt sets each file's time to the one reported by the server,
+ * which shows when the package was published. That time is the best available indication of a security fix's age.
  */
 import { isSecurityUpdate, type PackageSet } from '../../model/packages/package-set.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
@@ -9,7 +9,10 @@ import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } fro
 /** Maps a file name such as `openssl_3.5.1-1+deb13u1_amd64.deb` to a time in milliseconds since the epoch. */
 export type DebPublishTimes = Readonly<Record<string, number>>;
 
-/** apt sets each file's modification time from the `Last-Modified` header (seen with apt 2.6). */
+/**
+ * Returns when each downloaded package file was published. apt sets the file's modification time from the server's `Last-Modified` header
+ * (seen with apt 2.6).
+ */
 export const debPublishTimesQuery: Query<DebPublishTimes> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'find', '/var/cache/apt/archives', '-maxdepth', '1', '-name', '*.deb', '-printf', '%f\\t%T@\\n'),
   (text, source) =>
@@ -27,7 +30,7 @@ export const debPublishTimesQuery: Query<DebPublishTimes> = textQuery(
 /** Returns when the oldest security fix in the set was published, or `undefined` if no security fix has been downloaded. */
 export function findOldestSecurityFixPublishedAtMs(set: PackageSet, archives: DebPublishTimes): number | undefined {
   const times = set.changes.filter(isSecurityUpdate).flatMap(({ name, to }) => {
-    // apt writes the colon of an epoch as %3a.
+    // In file names, apt encodes the colon after a version's epoch as `%3a`.
     const start = `${name.split(':')[0] ?? name}_${to.replaceAll(':', '%3a')}_`;
     return Object.entries(archives).flatMap(([file, ms]) => (file.startsWith(start) ? [ms] : []));
   });

@@ -17,14 +17,14 @@ export const dpkgAuditQuery: Query<string> = rawQuery(
 );
 
 /**
- * Returns whether another process was changing packages during `dpkg --audit`. The unfinished packages may then just be that process's work
- * in progress. Seen with dpkg 1.21 and 1.22.
+ * Returns whether another process was changing packages while `dpkg --audit` ran. In that case, the packages reported as unfinished may
+ * simply still be installing. Seen with dpkg 1.21 and 1.22.
  */
 export function wasDpkgBusyDuringAudit(audit: string): boolean {
   return audit.startsWith('Another process has locked the database for writing');
 }
 
-/** These short labels replace the headings of `dpkg --audit`, which explain at length what to do in dselect. */
+/** Maps each section heading of `dpkg --audit` to a short label, because the original headings are long instructions for dselect. */
 const conditions: readonly (readonly [heading: RegExp, words: string])[] = [
   [/in a mess/, 'must be reinstalled'],
   [/unpacked but not yet configured/, 'unpacked but not configured'],
@@ -34,7 +34,7 @@ const conditions: readonly (readonly [heading: RegExp, words: string])[] = [
   [/awaiting processing of triggers/, "waiting for other packages' triggers"],
 ];
 
-/** Lists the unfinished packages on one line. Output that lists no known condition is returned in dpkg's own words. */
+/** Summarizes the output of `dpkg --audit` on one line. If the output has no recognised section, dpkg's original text is returned. */
 export function formatDpkgAudit(audit: string): string {
   const groups = conditions.flatMap(([heading, label]) => {
     const names = listPackagesUnderHeading(audit, (text) => heading.test(text));
@@ -68,27 +68,28 @@ export function listPackagesNeedingReinstall(audit: string): readonly string[] {
  */
 export function formatDpkgRepairCommands(audit: string): string {
   const toReinstall = listPackagesNeedingReinstall(audit);
-  // The first command may fail for packages that only the second one repairs.
+  // The commands are joined with `;` and not `&&`, because `dpkg --configure` may fail on packages that only `apt-get` can repair.
   return `dpkg --configure -a; apt-get ${toReinstall.length === 0 ? '-f install' : `install --reinstall ${toReinstall.join(' ')}`}`;
 }
 
 /**
- * In the output of `dpkg --audit`, each heading is followed by one line per package, indented by one space. Releases of dpkg wrap the
- * headings differently.
+ * Lists the packages under the matching headings in the output of `dpkg --audit`. Each heading is followed by one line per package,
+ * indented by one space. Headings may span several lines, and dpkg releases wrap them differently.
  */
 function listPackagesUnderHeading(audit: string, matchesHeading: (heading: string) => boolean): readonly string[] {
   const names = audit.split(/\n\s*\n/).flatMap((section) => {
     const lines = section.split('\n');
     if (!matchesHeading(lines.filter((line) => !line.startsWith(' ')).join(' '))) return [];
-    // Trimming the output cannot have removed a package's indentation, because the first line is always a heading.
+    // Package lines start with a space. That holds even for trimmed output, because the first line is always a heading.
     return lines.flatMap((line) => /^ ([a-z0-9][a-z0-9.+-]+)(?::\S+)?(\s|$)/.exec(line)?.[1] ?? []);
   });
   return [...new Set(names)];
 }
 
 /**
- * Lists new versions of configuration files that were saved next to the administrator's modified ones, as sorted `PATH CTIME` lines. The
- * time reveals when a file is written again. Source: `man dpkg` (confold), `man ucf`.
+ * Lists the `.dpkg-dist` and `.ucf-dist` files, which are new versions of configuration files that the administrator has modified. The
+ * result has sorted `PATH CTIME` lines, so that a later upgrade that rewrites a file can be detected. Source: `man dpkg` (confold), `man
+ * ucf`.
  */
 export const unmergedConffilesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
@@ -199,8 +200,8 @@ export function listPackagesChangedSinceBoot(
 export type InstalledVersions = Readonly<Record<string, string>>;
 
 /**
- * Includes unpacked and half-configured packages, but not removed ones. A package that is installed for two architectures appears once.
- * Source: `man dpkg-query`.
+ * Lists the installed packages with their versions. Unpacked and half-configured packages are included, but removed ones are not. A package
+ * that is installed for two architectures appears once. Source: `man dpkg-query`.
  */
 export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n'),

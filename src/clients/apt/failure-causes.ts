@@ -1,7 +1,13 @@
-/** Finds out why apt or dpkg failed. Their own last lines usually only say that a package script failed. */
+/**
+ * Finds out from a log why apt or dpkg failed. The last lines of the log are rarely enough, because they usually only say that a package
+ * script failed.
+ */
 import { findErrorLines, isGenericFailureLine, getLastInformativeLines } from '../core/error-lines.ts';
 
-/** The pattern is not anchored, because a configuration file prompt may precede the error on the same line. */
+/**
+ * Matches dpkg's error for one package. The pattern is not anchored, because a prompt about a configuration file may precede the error on
+ * the same line.
+ */
 const dpkgErrorPattern = /dpkg: error processing (?:package |archive )?(\S+) \(--/;
 
 /** dpkg prints one of these lines when it starts on the next package. The output of the package's script follows. */
@@ -9,8 +15,10 @@ const packageStartPattern =
   /^(?:(?:Setting up|Unpacking|Removing|Purging configuration files for|Processing triggers for) \S+ \(.*\.\.\.$|Preparing to unpack |Selecting previously |\(Reading database |dpkg: |Errors were encountered)/;
 
 /**
+ * Extracts the causes of a failure from the log of apt or dpkg.
+ *
  * @param lines Log lines without timestamps.
- * @returns one cause for each package that failed on its own, or an empty list if apt and dpkg report no error.
+ * @returns one cause for each package that failed other than through a dependency, or an empty list if the log has no error.
  */
 export function findPackageFailureCauses(lines: readonly string[]): readonly string[] {
   const failed = lines.flatMap((line, index) => {
@@ -22,24 +30,28 @@ export function findPackageFailureCauses(lines: readonly string[]): readonly str
   return finders.map((finder) => finder(lines)).find((causes) => causes.length > 0) ?? [];
 }
 
-/** Returns the log's last line if it shows dpkg starting on a package, which happens when dpkg is killed. */
+/** Returns the log's last line if it shows dpkg starting work on a package. A log ends with such a line if dpkg was killed. */
 export function findInterruptedDpkgLine(lines: readonly string[]): readonly string[] {
   return lines.slice(-1).filter((line) => packageStartPattern.test(line));
 }
 
 /**
- * Returns whether dpkg or one of its scripts was killed by a signal. "Broken pipe" does not count, because it is caused by a full disk and
- * a retry would not help.
+ * Returns whether dpkg or a package script was killed by a signal. SIGPIPE ("Broken pipe") is excluded, because it indicates a full disk,
+ * for which a retry would not help.
  */
 export function wasDpkgKilled(log: string): boolean {
   return /was killed by signal(?! \(Broken pipe\))|received signal|was interrupted/.test(log);
 }
 
-/** @param index The line with dpkg's error message. The reason is on the next line. */
+/**
+ * Explains why dpkg failed on one package.
+ *
+ * @param index The index of the line with dpkg's error message. The reason is on the next line.
+ */
 function explainPackageFailure(subject: string, lines: readonly string[], index: number): readonly string[] {
   const next = lines[index + 1] ?? '';
   const reason = next.startsWith(' ') ? next.trim() : '';
-  // This package only failed because another one did.
+  // A package with "dependency problems" is not reported, because it only failed as a result of another package's failure.
   if (/^dependency problems/.test(reason)) return [];
   // When apt passes many archives to dpkg, it prefixes their file names with a number.
   const name = subject.replace(/^.*\/(\d+-)?/, '').replace(/_.*/s, '');
@@ -50,7 +62,7 @@ function explainPackageFailure(subject: string, lines: readonly string[], index:
   );
 }
 
-/** Returns the output since dpkg started on this package. */
+/** Returns the log lines from the point where dpkg started on the failed package up to its error message at `index`. */
 function getPackageOutput(lines: readonly string[], index: number): readonly string[] {
   const before = lines.slice(0, index);
   return before.slice(before.map((line) => packageStartPattern.test(line)).lastIndexOf(true) + 1);
@@ -66,7 +78,7 @@ function findScriptCauses(output: readonly string[]): readonly string[] {
   return causes.length > 0 ? causes : getLastInformativeLines(output, 1);
 }
 
-/** DKMS names the module only in the path of its log. */
+/** Finds failed DKMS builds. The module's name is taken from the path of its build log, because DKMS does not print the name elsewhere. */
 function findDkmsFailures(output: readonly string[]): readonly string[] {
   return output.flatMap((line, index) => {
     const [, log = ''] = /^Consult (\/\S*make\.log)/.exec(line) ?? [];
@@ -77,7 +89,10 @@ function findDkmsFailures(output: readonly string[]): readonly string[] {
   });
 }
 
-/** When dpkg fails at a configuration file prompt, its error does not name the file. The name is copied from the prompt. */
+/**
+ * Adds the file name to dpkg's error about a configuration file prompt. The error itself does not name the file, so the name is taken from
+ * the prompt.
+ */
 function withConffile(reason: string, output: readonly string[]): string {
   const file = output.flatMap((line) => /^Configuration file '([^']+)'/.exec(line)?.[1] ?? []).at(-1);
   return /conffile prompt/.test(reason) && file !== undefined ? `${reason} for ${file}` : reason;
@@ -100,7 +115,7 @@ function findDependencyProblem(lines: readonly string[]): readonly string[] {
   return missing.length === 0 ? [] : [missing.map((line) => line.trim()).join(' ')];
 }
 
-/** When apt cannot resolve dependencies, it lists on stdout what each package is missing. */
+/** Extracts the missing dependencies, which apt lists on stdout when it cannot resolve them. */
 function findUnmetDependencies(lines: readonly string[]): readonly string[] {
   const index = lines.findIndex((line) => /^(The following packages have unmet dependencies|Unsatisfied dependencies):/.test(line));
   if (index === -1) return [];
@@ -114,15 +129,18 @@ function findUnmetDependencies(lines: readonly string[]): readonly string[] {
   });
 }
 
-/** pve-apt-hook refuses any operation that would remove the package proxmox-ve. */
+/** Finds the message with which pve-apt-hook refuses an operation that would remove the `proxmox-ve` package. */
 function findAptHookRefusal(lines: readonly string[]): readonly string[] {
   return lines.flatMap((line) => /\(pve-apt-hook\) (You are attempting .*)/.exec(line)?.[1] ?? []).slice(0, 1);
 }
 
-/** apt 3 verifies signatures with sqv, a tool of the Sequoia project. */
+/** Matches a failed signature check by `sqv`, the Sequoia PGP tool with which apt 3 verifies repositories. */
 const sqvErrorPattern = /Sub-process \S*sqv returned an error code/;
 
-/** sqv prints a chain of causes, and the root cause follows the last `because:`. */
+/**
+ * Finds the reasons why repository signatures were rejected. The verifier `sqv` prints a chain of causes, and the root cause follows the
+ * last `because:`.
+ */
 function findSignatureErrors(lines: readonly string[]): readonly string[] {
   const refused = lines.flatMap((line) => {
     const [, repository, output] =

@@ -1,6 +1,7 @@
 /**
- * Reads a host's packages and pending updates. The queries cost over a second of CPU per node, so their results are cached until a file of
- * apt or dpkg changes. Phased updates would also depend on the time, but `skipPhasedUpdatesOptions` excludes them.
+ * Reads a host's packages and pending updates. The queries cost over a second of CPU per node, so their results are cached until one of
+ * apt's or dpkg's files changes. Phased updates, which can appear without a file change, do not affect the cache because they are always
+ * excluded.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { QueryResult } from '../../model/query-result.ts';
@@ -32,8 +33,8 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
 );
 
 /**
- * These queries read the state of apt and dpkg. The upgrade simulation is not among them: it takes as long as all of them together, so it
- * runs in parallel.
+ * These queries read the state of apt and dpkg. The simulated upgrade is not included, because it takes as long as all these queries
+ * together and therefore runs in parallel with them.
  */
 export const packageStateQueries = {
   aptFiles: aptFilesFingerprintQuery,
@@ -54,7 +55,10 @@ export type HostPackageState = QueryResults<typeof packageStateQueries> & Simula
 /** Holds the latest package state for each shell and host. */
 const packageStateCache = new WeakMap<HostShell['shell'], Map<string, HostPackageState>>();
 
-/** Call this after an upgrade, when the cache is known to be stale, to save comparing the fingerprint. */
+/**
+ * Discards a host's cached package state. Calling this after an upgrade saves the query that would otherwise detect that the cache is
+ * stale.
+ */
 export function clearPackageCache({ shell, host }: HostShell): void {
   packageStateCache.get(shell)?.delete(host.name);
 }
@@ -68,8 +72,8 @@ export function simulateUpgrade(hostShell: HostShell): Promise<SimulationResults
 }
 
 /**
- * Merges the upgrade simulation with the results of the package queries. The merged state is cached only if every query succeeded and both
- * parts saw the same fingerprint of apt's files, which ensures that any later change is noticed.
+ * Merges the upgrade simulation with the results of the package queries. The merged state is cached only if every query succeeded and apt's
+ * files had the same fingerprint for the simulation and for the queries. This ensures that any later change invalidates the cache.
  *
  * @param results May include the results of other queries, which are ignored.
  */
@@ -88,7 +92,11 @@ export function cachePackageState(
   return state;
 }
 
-/** @param currentFingerprint The result of `aptFilesFingerprintQuery`, if the caller already has it. */
+/**
+ * Returns a host's installed packages and pending updates, from the cache if apt's files have not changed.
+ *
+ * @param currentFingerprint The result of `aptFilesFingerprintQuery`, if the caller already has it.
+ */
 export async function readPackageState(hostShell: HostShell, currentFingerprint?: QueryResult<string>): Promise<HostPackageState> {
   const cached = packageStateCache.get(hostShell.shell)?.get(hostShell.host.name);
   if (cached !== undefined) {

@@ -14,13 +14,17 @@ import {
   type CommandOutputOrigin,
 } from '../core/query.ts';
 
-/** A simulation does not take apt's lock, so it can run at any time. */
+/** Lists what `apt-get dist-upgrade` would change. The simulation does not take apt's lock, so it can run at any time. */
 export const upgradeSimulationQuery: Query<PackageSet> = dependencyResolutionQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, 'dist-upgrade'),
   parseAptSimulation,
 );
 
-/** @param chosen The packages to upgrade, as `name=version`. */
+/**
+ * Lists what upgrading only some packages would change.
+ *
+ * @param chosen The packages to upgrade, as `name=version`.
+ */
 export function partialUpgradeSimulationQuery(chosen: readonly string[]): Query<PackageSet> {
   return dependencyResolutionQuery(
     readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, ...buildAptOnlyUpgradeArgs(chosen)),
@@ -31,7 +35,9 @@ export function partialUpgradeSimulationQuery(chosen: readonly string[]): Query<
   );
 }
 
-/** apt cannot satisfy all dependencies. It prints the conflicts on stdout, while stderr only says that there are some. */
+/**
+ * Thrown if apt cannot satisfy all dependencies. The message lists the conflicts from apt's stdout, because its stderr gives no details.
+ */
 class UnmetDependenciesError extends CommandFailedError {
   constructor(host: string, argv: Argv, result: CommandResult, conflicts: readonly string[]) {
     super(host, argv, result);
@@ -97,7 +103,11 @@ export const upgradeDownloadSizeQuery: Query<number> = textQuery(
   parseDownloadSize,
 );
 
-/** @param chosen The packages to upgrade, as `name=version`. */
+/**
+ * Returns how many bytes have to be downloaded to upgrade only some packages.
+ *
+ * @param chosen The packages to upgrade, as `name=version`.
+ */
 export function partialUpgradeDownloadSizeQuery(chosen: readonly string[]): Query<number> {
   return textQuery(
     readOnlyCommand(
@@ -111,12 +121,15 @@ export function partialUpgradeDownloadSizeQuery(chosen: readonly string[]): Quer
   );
 }
 
-/** apt prints one `'URL' FILE BYTES HASH` line per archive. Their sum is checked against apt's own total, which is rounded. */
+/**
+ * Adds up the sizes in the output of `apt-get --print-uris`, which has one `'URL' FILE BYTES HASH` line per archive. The sum is checked
+ * against the rounded total that apt prints.
+ */
 function parseDownloadSize(text: string, source: CommandOutputOrigin): number {
   parseSummary(text, source);
   const sizes = text
     .split('\n')
-    // Archives in a `file:` repository are used where they are, and apt does not count them as fetched.
+    // Archives in a local `file:` repository are skipped, because apt does not download them or count them in its total.
     .filter((line) => line.startsWith("'") && !line.startsWith("'file:"))
     .map((line) => {
       const bytes = /^'[^']+' \S+ (\d+)( |$)/.exec(line)?.[1];
@@ -137,9 +150,10 @@ function parseDownloadSize(text: string, source: CommandOutputOrigin): number {
 }
 
 /**
- * Checks the package lines against apt's summary, so that truncated output is not mistaken for a smaller upgrade.
+ * Parses the output of `apt-get -s`. The listed packages are compared with the counts in apt's summary line, so that truncated output is
+ * not mistaken for a smaller upgrade.
  *
- * @throws UnparsableOutputError if they disagree.
+ * @throws UnparsableOutputError if the list and the summary disagree.
  */
 export function parseAptSimulation(text: string, source: CommandOutputOrigin): PackageSet {
   const lines = text.split('\n');

@@ -11,13 +11,13 @@ export const unattendedUpgradesProgram = '/usr/bin/unattended-upgrade';
 const setting = 'APT::Periodic::Unattended-Upgrade';
 
 export interface AptSettings {
-  /** This is empty if no proxy is configured. */
+  /** The URL of apt's HTTP proxy, or an empty string if none is configured. */
   readonly proxy: string;
   /** This is true if apt's settings enable unattended-upgrades, whether or not it is installed. */
   readonly unattended: boolean;
 }
 
-/** Source: `man apt-config`, seen with apt 2.6. */
+/** Reads apt's proxy and unattended-upgrades settings. Source: `man apt-config`, seen with apt 2.6. */
 export const aptSettingsQuery: Query<AptSettings> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'apt-config', 'dump', 'Acquire::http::Proxy', setting),
   (text) => ({
@@ -27,8 +27,8 @@ export const aptSettingsQuery: Query<AptSettings> = textQuery(
 );
 
 /**
- * Checks whether the timer that starts unattended-upgrades is active. apt's settings alone do not show whether it runs: they remain after
- * the package is removed, and the timer may be disabled. Source: apt.systemd.daily.
+ * Checks whether the timer that starts unattended-upgrades is active. apt's settings do not prove that unattended-upgrades runs, because
+ * the settings remain after the package is removed, and the timer may be disabled. Source: apt.systemd.daily.
  */
 const timerQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'apt-daily-upgrade.timer'),

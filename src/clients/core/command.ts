@@ -53,7 +53,8 @@ export function summarizeCommandOutput(result: CommandResult): string {
 }
 
 /**
- * @returns the command's stdout.
+ * Runs a command on a host and returns its stdout.
+ *
  * @throws CommandFailedError if the exit code is not 0.
  * @throws ShellError if the command could not be run or did not finish.
  */
@@ -69,7 +70,8 @@ export function withLargeOutputLimit(command: ShellCommand): ShellCommand {
 }
 
 /**
- * Prevents a name that comes from data from being read as a command-line option. Not every program supports `--`.
+ * Returns the argument unchanged, after checking that a program cannot mistake it for an option. The check is needed because not every
+ * program supports `--`.
  *
  * @throws Error if the argument starts with a dash.
  */
@@ -97,29 +99,31 @@ export function mutatingCommand(deadlineMs: number, ...argv: Argv): ShellCommand
  * units.
  */
 export const commandTimeoutsMs = {
-  /** This timeout for file access also covers `/etc/pve`, where pmxcfs either responds immediately or hangs. */
+  /** The timeout for reading or writing a file. It also suits `/etc/pve`, which either responds immediately or hangs. */
   file: 15_000,
-  /** corosync's tools were measured at 0.02 s. */
+  /** The timeout for corosync's quorum tools, which were measured to take 0.02 s. */
   quorum: 10_000,
   /** pvesh takes about 1 s, or several seconds on a busy node. */
   pvesh: 60_000,
-  /** Without quorum, `ha-manager crm-command` retries for 11 s. */
+  /** This timeout allows for `ha-manager crm-command`, which retries for 11 s if the cluster has no quorum. */
   haManager: 30_000,
   guestTool: 30_000,
   /** This covers reading dpkg's database and quick apt queries. */
   dpkg: 30_000,
-  /** update-grub scans every disk, and kernels are copied to EFI partitions. */
+  /** Updating the boot loader is slow, because update-grub scans every disk and kernels are copied to the EFI partitions. */
   loader: 300_000,
   /** A simulated upgrade takes several seconds on slow disks. */
   aptSimulate: 120_000,
-  /** A user is waiting for the plan while the package lists are refreshed, which takes seconds unless a mirror hangs. */
+  /**
+   * Refreshing the package lists takes seconds unless a mirror hangs. The timeout is kept short, because a user is waiting for the plan.
+   */
   listsRefresh: 120_000,
-  /** apt's cache may contain thousands of files. */
+  /** Cleaning apt's cache can be slow, because the cache may contain thousands of files. */
   aptClean: 120_000,
   systemd: 30_000,
-  /** `waitForUnitQuery` itself waits for up to a minute. */
+  /** The timeout for the command that waits for a systemd unit to finish. It must exceed the minute for which that command waits. */
   unitEnd: 90_000,
-  /** systemd waits up to 90 s before it kills a unit. */
+  /** Stopping a unit can be slow, because systemd waits up to 90 s before it kills the unit's processes. */
   systemdStop: 120_000,
   /** Reading a large journal from a slow disk takes a while. */
   journal: 60_000,
@@ -127,6 +131,6 @@ export const commandTimeoutsMs = {
   zpool: 60_000,
   /** ceph waits 10 s for its monitors and may hang after that. */
   ceph: 45_000,
-  /** A write to `/etc/pve` has to reach all cluster members. */
+  /** The timeout for a write to `/etc/pve`, which has to be replicated to all cluster members. */
   pmxcfsWrite: 30_000,
 } as const;

@@ -3,7 +3,10 @@
  * names the problem outranks one that only reports a failure.
  */
 
-/** These errors take precedence, because any other error in the same log is a consequence of them. */
+/**
+ * Matches system errors such as a full disk. They are reported in preference to other errors in the same log, which are only their
+ * consequences.
+ */
 const rootCausePattern =
   /No space left on device|Read-only file system|Disk quota exceeded|Cannot allocate memory|Input\/output error|killed by the OOM killer/i;
 
@@ -12,7 +15,7 @@ const errorPattern =
 
 /** These lines report a failure without giving a reason. They are summaries or pointers to another log. */
 const genericFailurePatterns: readonly RegExp[] = [
-  // These come from wrappers such as run-parts or systemctl, which only report that the program they started has failed.
+  // The following messages come from wrappers such as run-parts or systemctl, which only report that the program they started has failed.
   /^run-parts: .* exited with return code/,
   /^Failed to process \/etc\/kernel\//,
   /^(Job for \S+ (failed|canceled)|See "?systemctl status |invoke-rc\.d: initscript |Could not execute systemctl:)/,
@@ -21,12 +24,12 @@ const genericFailurePatterns: readonly RegExp[] = [
   /^(Error! One or more modules failed|Refer to previous errors|dkms: autoinstall for kernel: .* failed|Autoinstall on \S+ failed)/,
   /^(Failed: grub-install|You must correct your GRUB install devices)/,
   /^(BEGIN failed|Compilation failed in require|Traceback )/,
-  // These come from apt and dpkg.
+  // The following messages come from apt and dpkg.
   /^(Sub-process |Problem executing scripts|Failure running script|Some (index )?files failed to download|Unable to fetch some archives)/,
   /^(Unable to correct problems|Broken packages|Unmet dependencies|The following information from --solver)/,
   /^Error, pkgProblemResolver::Resolve generated breaks/,
   /^(Errors were encountered while processing|dpkg: too many errors)/,
-  // These come from qm, pct and pvesh.
+  // The following messages come from qm, pct and pvesh.
   /^400 Parameter verification failed|^\S+ [^<]*<\w+>.*\[OPTIONS\]/,
   /^(migration (aborted|problems|finished with problems)|aborting\b|too many query migrate failures)/,
   /^(remote command failed with exit code|start failed: QEMU exited|startup for container '\d+' failed|mounting container failed|unexpected status$)/,
@@ -46,7 +49,7 @@ const harmlessPatterns: readonly RegExp[] = [
   /^conntrack state migration not supported/,
   /^VM isn't running\. Doing offline migration/,
   /^setupcon is missing/,
-  // PVE::Storage prints this for third-party storage plugins.
+  // Proxmox VE prints this harmless warning for third-party storage plugins.
   /^Plugin "[^"]+" is implementing an older storage API/,
   /^(debconf: (\(|unable to initialize frontend|falling back|delaying)|dpkg-preconfigure: unable to re-open stdin)/,
   /^(perl: warning:|locale: Cannot set|Use of uninitialized value)/,
@@ -73,8 +76,8 @@ export function isGenericFailureLine(line: string): boolean {
 }
 
 /**
- * Returns the first and the last of the highest-ranked lines. Either one can be the real cause: the first if the later errors only follow
- * from it, or the last if the program carried on after the earlier ones.
+ * Picks the log lines that best explain a failure. Of the most relevant error lines, the first and the last are returned. The first is the
+ * real cause if the later errors follow from it, and the last is the real cause if the program continued after the earlier errors.
  *
  * @param lines Log lines without timestamps.
  * @returns an empty list if no line gives a reason.

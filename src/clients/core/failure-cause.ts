@@ -7,8 +7,9 @@ const maxCauses = 3;
 const maxCauseLength = 300;
 
 /**
- * @param log The log of a unit or task, or the output of a command.
- * @returns a one-line explanation for the user.
+ * Explains in one line why a program failed.
+ *
+ * @param log The log of a systemd unit or Proxmox VE task, or the output of a command.
  */
 export function findFailureCauseInLog(log: string): string {
   const lines = listProgramLines(log);
@@ -24,7 +25,10 @@ export function findFailureCauseInLog(log: string): string {
   return [...uniqueCauses.slice(0, maxCauses), ...more].join(' / ');
 }
 
-/** A line that ends in a colon only announces the cause, as dnf's "Transaction test error:" does. The cause is on the next line. */
+/**
+ * Adds the next log line to an error line that ends in a colon, such as dnf's "Transaction test error:", because the next line has the
+ * actual cause.
+ */
 function withAnnouncedCause(cause: string, lines: readonly string[]): string {
   const announcement = stripErrorPrefix(cause);
   if (announcement !== '' && !announcement.endsWith(':')) return cause;
@@ -35,7 +39,7 @@ function withAnnouncedCause(cause: string, lines: readonly string[]): string {
 const timestampPrefix =
   /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d |[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ |proxroll-\S+\.service: (?=A process of this unit has been killed))/;
 
-/** These messages come from systemd and from the task handling of qm and pct. They share the journal with the program's own output. */
+/** Matches the status messages that systemd, qm and pct write to the journal in addition to the program's own output. */
 const bookkeeping: readonly RegExp[] = [
   /^(Started|Starting|Stopping|Stopped|Finished) \S+\.(service|timer)\b/,
   /^proxroll-\S+\.(service|timer): /,
@@ -45,7 +49,10 @@ const bookkeeping: readonly RegExp[] = [
   /^-- .* --$/,
 ];
 
-/** Keeps leading whitespace, because apt and dpkg indent lines that belong together. */
+/**
+ * Splits a log into the lines that the program itself printed. Leading whitespace is kept, because apt and dpkg indent lines that belong
+ * together.
+ */
 function listProgramLines(log: string): readonly string[] {
   return log
     .split('\n')
@@ -53,7 +60,9 @@ function listProgramLines(log: string): readonly string[] {
     .filter((line) => line !== '' && !bookkeeping.some((pattern) => pattern.test(line)));
 }
 
-/** A program that was killed prints no reason, so the exit message of its task or unit is the only evidence. */
+/**
+ * Returns the exit message of the Proxmox VE task or systemd unit. If the program was killed, that message is the only evidence in the log.
+ */
 function findExitMessage(log: string): string | undefined {
   const ends = [/^<[^>\n]+> end task UPID:\S+ (.+)$/m, /^proxroll-\S+\.service: (Main process exited, .+)$/m];
   return ends.flatMap((pattern) => pattern.exec(log)?.[1] ?? []).at(0);
@@ -83,7 +92,7 @@ function findTaskCauses(lines: readonly string[]): readonly string[] {
   return causes.length > 0 ? causes : [errors.find((line) => !isGenericFailureLine(line)) ?? first];
 }
 
-/** The API lists each rejected parameter on its own line, between the error message and the usage text. */
+/** Lists the parameters that the Proxmox VE API rejected. Each is on its own line, between the error message and the usage text. */
 function findParameterCauses(lines: readonly string[]): readonly string[] {
   const index = lines.findIndex((line) => line.startsWith('400 Parameter verification failed'));
   return index === -1 ? [] : lines.slice(index + 1).filter((line) => /^[\w.-]+: /.test(line) && !isGenericFailureLine(line));

@@ -12,7 +12,7 @@ export const lenientNumber = scalarSchema('a number', (value) => {
   return typeof value === 'string' && /^\s*-?\d+(\.\d+)?\s*$/.test(value) ? Number(value) : undefined;
 });
 
-/** Accepts numbers too, because Perl may serialise a string of digits as a number. */
+/** Accepts a string or a number, because Proxmox VE's Perl code may serialise a string of digits as a number. */
 export const lenientString = scalarSchema('a string', (value) =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : undefined,
 );
@@ -60,7 +60,11 @@ export function splitAndSortList(text = ''): readonly string[] {
     .sort();
 }
 
-/** @throws UnparsableOutputError, which names the first field that does not match the schema. */
+/**
+ * Parses a command's JSON output and validates it against a schema.
+ *
+ * @throws UnparsableOutputError, which names the first field that does not match the schema.
+ */
 export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: CommandOutputOrigin): T {
   let data: unknown;
   try {
@@ -80,7 +84,11 @@ export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: C
   );
 }
 
-/** @param transform Converts the validated JSON to the query's result type. */
+/**
+ * Creates a query for a command that prints JSON.
+ *
+ * @param transform Converts the validated JSON to the query's result type.
+ */
 export function jsonQuery<S, T>(
   command: ShellCommand,
   schema: z.ZodType<S>,

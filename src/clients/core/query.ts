@@ -13,6 +13,8 @@ export interface Query<T> {
    */
   readonly keepsLongLines?: true;
   /**
+   * Converts the command's result to the value of the query.
+   *
    * @throws CommandFailedError if the command failed.
    * @throws UnparsableOutputError if the output has an unexpected format.
    */
@@ -27,7 +29,11 @@ export interface CommandOutputOrigin {
 
 export type QueryResults<Q> = { readonly [K in keyof Q]: Q[K] extends Query<infer T> ? QueryResult<T> : never };
 
-/** @throws ShellError, CommandFailedError or UnparsableOutputError. */
+/**
+ * Runs a query's command on a host and returns the parsed output.
+ *
+ * @throws ShellError, CommandFailedError or UnparsableOutputError.
+ */
 export async function runQuery<T>(hostShell: HostShell, query: Query<T>): Promise<T> {
   return parseWithCache(
     query,
@@ -42,7 +48,7 @@ export async function runQuery<T>(hostShell: HostShell, query: Query<T>): Promis
  * @throws ShellError if the host does not respond at all.
  */
 export async function runQueryList<const Q extends readonly Query<unknown>[]>(hostShell: HostShell, queries: Q): Promise<QueryResults<Q>> {
-  // The list can be empty, for example with one query per disk on a host without disks.
+  // Callers may pass an empty list, for example if they build one query per disk and the host has no disks.
   if (queries.length === 0) return [] as unknown as QueryResults<Q>;
   const results = await hostShell.shell.runAll(
     hostShell.host,
@@ -134,9 +140,9 @@ function isSameOutput(a: CommandResult, b: CommandResult): boolean {
 }
 
 /**
- * Converts an expected query error to an unknown value.
+ * Converts the error of a failed query to a result that says that the value is unknown, and why.
  *
- * @throws the original error if it is of any other type, which indicates a bug.
+ * @throws the original error if it is not a shell, command or parsing error, because that indicates a bug.
  */
 export function errorToUnknownValue(error: unknown): { readonly known: false; readonly why: string } {
   if (error instanceof UnparsableOutputError || error instanceof CommandFailedError || error instanceof ShellError)
@@ -175,8 +181,8 @@ export function createUnparsableOutputError(source: CommandOutputOrigin, field: 
 }
 
 /**
- * Shortens output before its secrets are redacted. The limit is well above what an error message shows. A word that the limit cuts in half
- * is dropped, because the redaction would not recognise half a secret.
+ * Shortens output to a length at which redacting secrets is fast, but which is still far more than an error message shows. If the cut falls
+ * inside a word, that word is dropped, because the redaction would not recognise half of a secret.
  */
 function truncateAtWord(text: string): string {
   return text.length <= 4000 ? text : text.slice(0, 4000).replace(/(?<=\s)\S+$/, '');
@@ -185,6 +191,8 @@ function truncateAtWord(text: string): string {
 type MatchGroups = readonly [string, string, string, string, string, string];
 
 /**
+ * Matches a command's output against a pattern.
+ *
  * @returns the capture groups of `pattern`, with an empty string for each group that did not match.
  * @throws UnparsableOutputError if `text` does not match.
  */
@@ -194,7 +202,11 @@ export function matchOutputOrThrow(text: string, pattern: RegExp, field: string,
   return match.slice(1).map((part: string | undefined) => part ?? '') as unknown as MatchGroups;
 }
 
-/** @param missing The value to return if the file does not exist. */
+/**
+ * Creates a query for a command that reads a file which may not exist.
+ *
+ * @param missing The value to return if the file does not exist.
+ */
 export function optionalFileQuery<T, M>(
   command: ShellCommand,
   missing: M,
@@ -211,7 +223,10 @@ export function nonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line.trim() !== '');
 }
 
-/** Matches the English error message, so the command must run with `LC_ALL=C`. */
+/**
+ * Returns whether a command failed because a file does not exist. The English error message is matched, so the command must run with
+ * `LC_ALL=C`.
+ */
 export function isFileNotFound(result: CommandResult): boolean {
   return result.exitCode !== 0 && /No such file or directory/.test(result.stderr);
 }

@@ -5,10 +5,14 @@ import type { SkipReason } from '../../model/plan/plan.ts';
 import type { DeliveryResult } from '../../model/notifications/receiver.ts';
 import { HttpRequestError, type HttpResponse, type HttpRequest, type Http } from '../../ports/http.ts';
 
-/** If a receiver takes longer than this, the notification is retried later. */
+/** The time that a notification service has to respond. After a timeout, the notification is retried later. */
 export const notificationTimeoutMs = 10_000;
 
-/** @param trusts The CA certificates to trust, if the server uses a private CA. */
+/**
+ * Builds a POST request with a JSON body.
+ *
+ * @param trusts The CA certificates to trust, if the server uses a private CA.
+ */
 export function buildJsonPostRequest(
   url: string,
   body: object,
@@ -31,7 +35,7 @@ export function buildReceiverProbeRequest(url: string, trusts?: string, headers?
   return { method: 'GET', url, deadlineMs: notificationTimeoutMs, effect: 'reads', ...omitUndefined({ trusts, headers }) };
 }
 
-/** Returns `undefined` if the body has another format, for example when a proxy responds with HTML. */
+/** Parses a JSON response body. Returns `undefined` if the body does not match the schema, for example if a proxy responded with HTML. */
 export function parseJsonResponse<T>({ body }: HttpResponse, schema: z.ZodType<T>): T | undefined {
   try {
     const parsed = schema.safeParse(JSON.parse(body));
@@ -50,7 +54,11 @@ export function describeHttpResponse({ status }: HttpResponse, details: readonly
   return detail === '' ? `answered ${status}` : `answered ${status}: ${truncateWithEllipsis(detail, 200)}`;
 }
 
-/** @param seconds The delay given in the response body. If it is missing, the Retry-After header is used. */
+/**
+ * Builds the result for a notification that should be retried later.
+ *
+ * @param seconds The retry delay given in the response body. If it is missing, the Retry-After header is used.
+ */
 export function buildRetryLaterResult(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
   const retryAfterS = seconds ?? Number(headers['retry-after'] ?? Number.NaN);
   return Number.isFinite(retryAfterS) && retryAfterS >= 0
@@ -94,12 +102,14 @@ export class WebServiceError extends Error {
   }
 }
 
-/** Explains why a machine that is managed through this service is skipped. */
+/** Converts the error of a web service, such as a UniFi controller, to the reason for skipping the machines that are managed through it. */
 export function serviceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
   return { why: message, lift: next === '' ? 'check that it is running and reachable from this node' : next };
 }
 
 /**
+ * Sends a request to a web service and returns the response.
+ *
  * @param createCertificateError Creates the error that is thrown if the server's certificate is not trusted.
  * @throws WebServiceError if no response arrives.
  */

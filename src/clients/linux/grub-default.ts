@@ -13,7 +13,7 @@ export interface GrubMenu {
   readonly entries: readonly { readonly title: string; readonly id: string; readonly inSubmenu: boolean }[];
 }
 
-/** Returns `none` if the host has no grub.cfg. */
+/** Reads the default entry and the menu entries from grub.cfg. The result is `none` if the host has no such file. */
 export const grubMenuQuery: Query<GrubMenu | 'none'> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/boot/grub/grub.cfg'),
   (result, source, fail) => {
@@ -46,12 +46,12 @@ const nextEntry = '${next_entry}';
 const savedEntry = '${saved_entry}';
 
 /**
- * Returns the kernel of GRUB's default entry. EFI partitions managed by proxmox-boot-tool have their own menu, generated with the same
- * settings from the kernels on the partition. They also have their own grubenv, which `grub-set-default` does not write (zz-proxmox-boot in
- * proxmox-kernel-helper).
+ * Returns the kernel that GRUB's default entry boots. Each EFI partition managed by proxmox-boot-tool has its own menu, which is generated
+ * with the same settings from the kernels on that partition. Such a partition also has its own grubenv file, which `grub-set-default` does
+ * not change. Source: zz-proxmox-boot in proxmox-kernel-helper.
  *
- * @returns `undefined` if GRUB boots its first entry, which is the newest kernel. That happens if no entry is selected or the selected one
- *   is gone.
+ * @returns `undefined` if GRUB boots its first entry, which is the newest kernel. That happens if no entry is selected or the selected
+ * entry no longer exists.
  */
 export function findGrubDefaultKernel(
   menu: QueryResult<GrubMenu | 'none'>,
@@ -60,8 +60,8 @@ export function findGrubDefaultKernel(
 ): QueryResult<string | undefined> {
   const partitions =
     loader.known && loader.value.kind === 'managed' ? loader.value.partitions.filter(({ gone }) => gone !== true) : undefined;
-  // If proxmox-boot-tool manages the EFI partitions, the menu in /boot is not used, so it does not matter that it is unreadable. It can be
-  // broken on such hosts, because grub-probe may fail on a ZFS root pool.
+  // An unreadable GRUB menu in /boot is ignored if proxmox-boot-tool manages the EFI partitions, because that menu is not used then. The
+  // menu can be broken on such hosts, because grub-probe may fail on a ZFS root pool.
   if (!menu.known) return partitions === undefined ? menu : knownValue(undefined);
   if (menu.value === 'none') return knownValue(undefined);
   const { default: defaultEntry } = menu.value;

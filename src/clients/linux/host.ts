@@ -30,8 +30,8 @@ export const kernelBootIdQuery: Query<string> = textQuery(
 );
 
 /**
- * A soft reboot keeps the kernel and its boot id, so the script also prints systemd's soft reboot count (available since systemd 256).
- * Source: `man org.freedesktop.systemd1`, SoftRebootsCount.
+ * This script prints the kernel's boot id and systemd's count of soft reboots (available since systemd 256). The count is needed because a
+ * soft reboot does not change the boot id. Source: `man org.freedesktop.systemd1`, SoftRebootsCount.
  */
 export const bootIdScript =
   'cat /proc/sys/kernel/random/boot_id && if [ -d /run/systemd/system ]; then systemctl show --property=SoftRebootsCount; fi';
@@ -62,13 +62,13 @@ export const uptimeScript = 'cat /proc/uptime && systemctl show --property=SoftR
 
 export interface NodeUptime {
   readonly kernelS: number;
-  /** This is the uptime of userspace, which is less than `kernelS` after a soft reboot. */
+  /** The uptime of userspace in seconds. After a soft reboot, it is less than the kernel's uptime. */
   readonly programsS: number;
-  /** This is missing if the node's systemd is too old to count soft reboots. */
+  /** The number of soft reboots since the kernel started. The field is missing if the node's systemd is too old to count them. */
   readonly softReboots?: number;
 }
 
-/** systemd reports its monotonic timestamps in microseconds since the kernel started. */
+/** Reads the uptime of a node's kernel and userspace. systemd reports its timestamps in microseconds since the kernel started. */
 export const nodeUptimeQuery: Query<NodeUptime> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'sh', '-c', uptimeScript),
   (text, source) => {
@@ -124,8 +124,9 @@ export const clockSynchronisedQuery: Query<boolean> = textQuery(
 );
 
 /**
- * Returns the host's total and available memory. MemAvailable counts the ZFS cache (ARC) as used, although it shrinks to its minimum when
- * memory is needed. The reclaimable part is therefore added. On a host without ZFS, cat exits with 1.
+ * Returns the host's total and available memory. The kernel's MemAvailable value treats the ZFS cache (ARC) as used, although the cache
+ * shrinks to its minimum when memory is needed, so the reclaimable part of the cache is added. On a host without ZFS, the statistics file
+ * is missing and `cat` exits with 1.
  */
 export const hostMemoryQuery: Query<MemoryFacts> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/meminfo', '/proc/spl/kstat/zfs/arcstats'),
@@ -201,7 +202,10 @@ export const rebootRequiredPackagesQuery: Query<readonly string[]> = optionalFil
   (text) => [...new Set(nonEmptyLines(text).map((line) => line.trim()))].sort(),
 );
 
-/** Returns the placeholder `(unnamed)` if a reboot is required but no package is listed. */
+/**
+ * Lists the packages that have requested a reboot. If `/run/reboot-required` exists but no package is named, the list contains the
+ * placeholder `(unnamed)`.
+ */
 export function listPackagesRequiringReboot(
   hasFlagFile: QueryResult<boolean>,
   packages: QueryResult<readonly string[]>,
@@ -213,8 +217,8 @@ export function listPackagesRequiringReboot(
 }
 
 /**
- * Reads the files with which an administrator puts a machine on hold. Their content is the reason and may be empty. `head -v` prints each
- * file's name even if it is empty, and exits with 1 if a file is missing.
+ * Reads the hold files, which an administrator creates to exclude a machine from patching. A file's content is the reason for the hold and
+ * may be empty. `head -v` prints each file's name even if the file is empty, and exits with 1 if a file is missing.
  */
 export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFacts[]> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', '1000', '--', ...paths);
@@ -229,7 +233,7 @@ export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFac
   });
 }
 
-/** Overwrites any earlier hold at the same path. */
+/** Writes a hold file, which excludes the host from patching. An existing file at that path is overwritten. */
 export async function writeHoldFile(hostShell: HostShell, path: HoldPath, text: string): Promise<void> {
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '/etc/proxroll'));
   await runCommandOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', path), stdin: text });

@@ -60,7 +60,8 @@ export const bootLoaderQuery: Query<BootLoader> = rawQuery(
       const lists = [...description.matchAll(/\(versions: ([^()]*)\)/g)].map((match) => match[1] ?? '');
       return [{ uuid, versions: [...new Set(lists.flatMap((list) => list.split(/,\s*/)).filter((version) => version !== ''))].sort() }];
     });
-    // These warnings about missing or unmountable partitions match the output seen on real nodes.
+    // proxmox-boot-tool prints a warning for each EFI partition that is missing or cannot be mounted. The pattern follows output seen on
+    // real nodes.
     const gone = nonEmptyLines(`${result.stderr}\n${result.stdout}`).flatMap(
       (line) => /^(?:WARN: |mount of )(?:\/dev\/disk\/by-uuid\/|UUID )?['"]?([0-9A-F]{4}-[0-9A-F]{4})\b/i.exec(line)?.[1] ?? [],
     );
@@ -74,7 +75,8 @@ export const bootLoaderQuery: Query<BootLoader> = rawQuery(
         .map((uuid) => (missing.has(uuid) ? { uuid, versions: [], gone: true as const } : { uuid, versions: [] })),
     ];
     if (partitions.length === 0) throw createUnparsableOutputError(source, 'an EFI partition', result.stdout);
-    // A partition may support both GRUB and UEFI boot. In that case, the way the node was actually booted decides.
+    // A partition may be set up for both GRUB and UEFI boot. In that case, the boot loader is determined by how the node was actually
+    // booted.
     const isGrub = /^System currently booted with legacy bios/m.test(result.stdout) || !/ is configured with: uefi\b/.test(result.stdout);
     return { kind: 'managed', partitions, ...(isGrub && present.length > 0 ? { grub: true as const } : {}) };
   },
@@ -92,12 +94,12 @@ export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
     const images = [...files].flatMap((file) => /^vmlinuz-(.+)$/.exec(file)?.[1] ?? []);
     const kernels = images.filter((release) => files.has(`initrd.img-${release}`));
     if (kernels.length === 0) throw createUnparsableOutputError(source, 'kernels with an initrd', text);
-    // dpkg orders kernel releases like `sort -V`, which the boot loaders use.
+    // The kernels are sorted by dpkg's version rules, which give the same order as the `sort -V` that the boot loaders use.
     return kernels.sort((a, b) => compareVersions(b, a));
   },
 );
 
-/** Together these queries decide which kernel boots, so always run all of them. */
+/** The results of all these queries are needed to determine which kernel boots next, so always run them together. */
 export const kernelQueries = {
   runningKernel: runningKernelQuery,
   bootableKernels: bootableKernelsQuery,
@@ -110,8 +112,8 @@ export const kernelQueries = {
 export type KernelQueryResults = QueryResults<typeof kernelQueries>;
 
 /**
- * Runs the queries that decide which kernel boots. A machine other than a node may also have proxmox-boot-tool, as Proxmox Backup Server
- * does. A machine without that tool is assumed to boot with GRUB.
+ * Reads everything that determines which kernel a host boots. Machines outside the cluster, such as a Proxmox Backup Server, may also use
+ * proxmox-boot-tool. A machine without that tool is assumed to boot with GRUB.
  *
  * @throws ShellError if the host does not respond.
  */
@@ -136,7 +138,10 @@ export function buildKernelFacts(results: KernelQueryResults): QueryResult<Kerne
   );
 }
 
-/** Lists every kernel that an administrator has selected, even if another selection takes precedence at the next boot. */
+/**
+ * Lists every kernel that an administrator has selected with proxmox-boot-tool or in GRUB, including those that will not be used at the
+ * next boot.
+ */
 export function listAdminSelectedKernels({
   kernelPins,
   bootLoader,
@@ -171,7 +176,8 @@ export function resolveNextBootKernel(
   const isGrub = loader?.known === true && (loader.value.kind === 'grub' || loader.value.grub === true);
   if (isGrub && !inGrub.known) return inGrub;
   const pin = pins.value.pinnedForNextBoot ?? pins.value.pinned ?? (isGrub && inGrub.known ? inGrub.value : undefined);
-  // A Proxmox host prefers its own kernels to a Debian kernel left over from the installation. Custom builds have a suffix after `-pve`.
+  // On a Proxmox host, a `-pve` kernel is preferred to a Debian kernel left over from the installation. Custom builds have a further suffix
+  // after `-pve`.
   const expected = pin ?? installed.find((release) => /-pve(?:-|$)/.test(release)) ?? installed[0];
   if (expected === undefined) return unknownValue('there is no kernel with an initrd in /boot');
   if (!installed.includes(expected)) return unknownValue(`kernel ${expected} is pinned, but /boot has no such kernel with an initrd`);

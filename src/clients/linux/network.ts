@@ -10,12 +10,16 @@ const linkSchema = z.object({
   linkinfo: z.object({ info_kind: z.string().optional() }).optional(),
 });
 
-/** These interfaces belong to guests or to Docker, so they come and go. */
+/**
+ * Matches the loopback interface and the interfaces of guests and Docker, which appear and disappear as guests and containers start and
+ * stop.
+ */
 const guestInterfacePattern = /^(lo$|tap\d|veth|fwbr\d|fwpr\d|fwln\d|br-[0-9a-f]{12}$)/;
 
 /**
- * Lists the interfaces and bridges that are up, sorted and without those of guests. A physical interface also needs a carrier. A bridge
- * does not, because it has none while no guest uses it. Source: `man ip-link`, recorded with iproute2 6.1.
+ * Lists the interfaces and bridges that are up, sorted by name and excluding the interfaces of guests. A physical interface must also have
+ * a carrier. A bridge need not have one, because a bridge has no carrier while no guest uses it. Source: `man ip-link`, recorded with
+ * iproute2 6.1.
  */
 export const activeInterfaceNamesQuery: Query<readonly string[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-details', '-json', 'link', 'show'),
@@ -75,9 +79,9 @@ function activeInterfacesQuery<T>(transform: (up: readonly z.infer<typeof interf
 }
 
 /**
- * Lists the distinct addresses of all interfaces that are up. Duplicates are removed because Proxmox VE accepts the same address on several
- * interfaces when it looks for the node's address in the migration network, and rejects only different ones (get_migration_ip in
- * PVE::CLI::pvecm). In a full mesh, the same address is on every link and on a loopback or dummy interface. Source: `man ip-address`.
+ * Lists the IP addresses of all interfaces that are up, without duplicates. In a full-mesh network, a node has the same address on every
+ * link and on a loopback or dummy interface. Proxmox VE accepts that when it looks for the node's migration address, and fails only if it
+ * finds several different addresses. Source: get_migration_ip in PVE::CLI::pvecm, and `man ip-address`.
  */
 export const ipAddressesQuery: Query<readonly string[]> = activeInterfacesQuery((rows) => [
   ...new Set(rows.flatMap(({ addr_info: addressInfo = [] }) => addressInfo.flatMap(({ local }) => local ?? []))),
@@ -116,16 +120,16 @@ export const networkInterfacesQuery: Query<readonly NetworkInterface[]> = active
 const corosyncStatus = readOnlyCommand(commandTimeoutsMs.quorum, 'corosync-cfgtool', '-s');
 
 /**
- * Lists the connected links to other members, as `link 0 to node 2`. It fails if corosync is not running, for example on a standalone node.
- * Source: recording `corosync-cfgtool-s`.
+ * Lists the node's connected corosync links, in the form `link 0 to node 2`. The query fails if corosync is not running, for example on a
+ * standalone node. Source: recorded output of `corosync-cfgtool -s`.
  */
 export const corosyncLinksQuery: Query<readonly string[]> = textQuery(corosyncStatus, (text, source) =>
   parseConnectedLinks(text, source).map(({ link, node }) => `link ${link} to node ${node}`),
 );
 
 /**
- * Returns the numbers of the links that are connected to at least one node, or `untold` for older corosync transports, which do not list
- * nodes.
+ * Returns the numbers of the corosync links that are connected to at least one node. The result is `untold` with older corosync transports,
+ * whose status output does not list nodes.
  */
 export const connectedCorosyncLinkIdsQuery: Query<ReadonlySet<number> | 'untold'> = textQuery(corosyncStatus, (text, source) => {
   const connected = parseConnectedLinks(text, source).map(({ link }) => link);
@@ -147,8 +151,8 @@ function needsCarrier(kind: string | undefined): boolean {
 }
 
 /**
- * Lists the names that udev could give an interface at the next boot, based on its path, slot and MAC address. A bridge has none. Source:
- * `man systemd.net-naming-scheme`, seen with udev 252.
+ * Lists the names that udev could give a network interface at the next boot, based on its path, slot and MAC address. The list is empty for
+ * a bridge. Source: `man systemd.net-naming-scheme`, seen with udev 252.
  */
 export function predictedInterfaceNamesQuery(name: string): Query<readonly string[]> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.systemd, 'udevadm', 'test-builtin', 'net_id', `/sys/class/net/${name}`), (text) =>

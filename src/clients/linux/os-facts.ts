@@ -1,5 +1,5 @@
 /**
- * Queries a machine that is being patched for its operating system, and for the services, ports and mounts that must come back afterwards.
+ * Reads a machine's operating system, and the services, ports and mounts that must be available again after the machine has been patched.
  */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
@@ -24,7 +24,7 @@ export interface OsRelease {
   readonly name: string;
 }
 
-/** Source: `man os-release`. */
+/** Reads the distribution's id and name from `/etc/os-release`. Source: `man os-release`. */
 export const osReleaseQuery: Query<OsRelease> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/os-release'),
   (text, source) => {
@@ -58,8 +58,8 @@ export const bootAndInitStartIdQuery: Query<string> = textQuery(
 );
 
 /**
- * Returns the install times of the packages that require a reboot and of every package whose name suggests a kernel. `kernelPackagesQuery`
- * shows which of them really contain one.
+ * Returns the install times of the packages that require a reboot, and of all packages with a kernel-like name. Not all of the latter
+ * contain a kernel; `kernelPackagesQuery` lists those that do.
  */
 export const kernelAndRebootPackageInstallTimesQuery = packageInstallTimesQuery([
   ...rebootRequiringPackagePatterns,
@@ -68,9 +68,9 @@ export const kernelAndRebootPackageInstallTimesQuery = packageInstallTimesQuery(
 ]);
 
 /**
- * Lists the packages that contain a bootable kernel. Not all of them have the version in their name: examples are
- * `linux-image-current-rockchip64` on Armbian and `raspberrypi-kernel` on older Raspberry Pi systems. A container has no kernel package, so
- * `dpkg-query` exits with 1 there.
+ * Lists the packages that contain a bootable kernel. Such a package does not always have the version in its name: examples are
+ * `linux-image-current-rockchip64` on Armbian and `raspberrypi-kernel` on older Raspberry Pi systems. In a container, which has no kernel
+ * package, `dpkg-query` exits with 1.
  */
 export const kernelPackagesQuery = packagesOwningFilesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
 
@@ -95,7 +95,8 @@ export const runningServicesQuery: Query<readonly string[]> = textQuery(
 );
 
 /**
- * Lists the services that start at boot. Services that start on demand, such as `polkit.service`, are excluded because they come and go.
+ * Lists the services that start at boot. Services that start on demand, such as `polkit.service`, are excluded because they may stop at any
+ * time.
  */
 export const enabledServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
@@ -118,19 +119,19 @@ function parseServiceNames(text: string, source: CommandOutputOrigin): string[] 
   });
 }
 
-/** The kernel assigns ports from this number upwards at random, so they differ after a restart. */
+/** Ports from this number upwards are ephemeral: the kernel assigns them at random, so they change when a program restarts. */
 const firstEphemeralPort = 32_768;
 
 /** Describes a TCP port on which the machine accepts connections. */
 export interface ListeningPort {
-  /** The format is `ADDRESS:PORT`. */
+  /** The address and port on which the socket listens, in the format `ADDRESS:PORT`. */
   readonly place: string;
-  /** This is missing if no process on the machine owns the socket. */
+  /** The name of the listening program. The field is missing if no process on the machine owns the socket. */
   readonly program?: string;
   readonly pids?: readonly number[];
 }
 
-/** Source: `man ss`, recorded with iproute2 6.1. */
+/** Lists the TCP ports on which the machine listens. Source: `man ss`, recorded with iproute2 6.1. */
 export const listeningPortsQuery: Query<readonly ListeningPort[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ss', '-H', '-l', '-t', '-n', '-p'),
   (text, source) => {
@@ -179,12 +180,19 @@ export const dataFileSystemMountsQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** With an indirect autofs map, the actual mounts are below the autofs mount point. */
+/**
+ * Returns whether a path is an autofs mount point or lies below one. With an indirect autofs map, the actual mounts are subfolders of the
+ * mount point.
+ */
 function isBelow(place: string, onDemand: ReadonlySet<string>): boolean {
   return [...onDemand].some((item) => place === item || place.startsWith(`${item}/`));
 }
 
-/** @throws UnparsableOutputError if the output is empty. */
+/**
+ * Splits a command's output into its non-empty lines.
+ *
+ * @throws UnparsableOutputError if the output is empty.
+ */
 function requireLines(text: string, source: CommandOutputOrigin, field: string): readonly string[] {
   const lines = nonEmptyLines(text);
   if (lines.length === 0) throw createUnparsableOutputError(source, field, text);
@@ -212,8 +220,8 @@ export const journalWarningsQuery: Query<string> = textQuery(
 );
 
 /**
- * Each of these files exists only on one product, and so identifies it. These products are not patched like ordinary Linux systems: their
- * vendor updates them as a whole, or proxroll has a separate stage for them.
+ * Maps a file to the only product that has it, so that the product can be detected. These products are not patched like ordinary Linux
+ * systems: either the vendor updates them as a whole, or proxroll has a dedicated procedure for them.
  */
 const appliances: Readonly<Record<string, string>> = {
   '/usr/bin/pveversion': 'Proxmox VE',
@@ -238,7 +246,11 @@ export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
   },
 );
 
-/** @param marks The result of `applianceMarkerFilesQuery`. */
+/**
+ * Returns the product name if the machine is an appliance, such as TrueNAS, rather than an ordinary Linux system.
+ *
+ * @param marks The product-specific files that exist on the machine, from `applianceMarkerFilesQuery`.
+ */
 export function detectAppliance({ id, name }: OsRelease, marks: readonly string[]): string | undefined {
   if (/^(haos|hassos|truenas|opnsense|freebsd|openwrt|vyos)$/.test(id)) return name;
   return marks.map((path) => appliances[path]).find((found) => found !== undefined);

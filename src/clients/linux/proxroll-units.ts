@@ -5,7 +5,7 @@ import { parseUnitProperties } from './systemd.ts';
 
 const serviceUnit = 'proxroll.service';
 
-/** `exitStatus` is the exit status of the service's most recent main process. */
+/** Describes the state of `proxroll.service`. `exitStatus` is the exit status of its most recent main process. */
 export interface ProxrollServiceState {
   readonly active: boolean;
   readonly exitStatus: number;
@@ -68,17 +68,17 @@ export function proxrollServiceLogQuery(invocation: string): Query<readonly stri
   );
 }
 
-/** This has no effect if the service is already running. */
+/** Starts `proxroll.service`. This has no effect if the service is already running. */
 export async function startProxrollService(hostShell: HostShell): Promise<void> {
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', serviceUnit));
 }
 
 const webUiSockets = ['proxroll-page-act.socket', 'proxroll-page.socket'] as const;
 
-/** `systemctl enable` creates this link. */
+/** The symlink that `systemctl enable` creates for the web UI's socket. It exists while the web UI is enabled. */
 export const webUiEnabledSymlink = `/etc/systemd/system/sockets.target.wants/${webUiSockets[1]}`;
 
-/** `broken` means that the web UI is enabled but its socket is not listening. */
+/** Reads whether the web UI is enabled. The result is `broken` if it is enabled but its socket is not listening. */
 export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', webUiSockets[1], '--property=ActiveState,UnitFileState'),
   (text, source) => {

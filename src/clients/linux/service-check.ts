@@ -11,6 +11,8 @@ const checkTimeoutMs = 5_000;
 type NetworkPorts = Pick<Ports, 'http' | 'net'>;
 
 /**
+ * Tests whether a service responds over TCP, DNS or HTTP.
+ *
  * @param machineAddress The address to use if the check names no host.
  * @returns the reason for the failure, or `undefined` if the check passes.
  */
@@ -45,7 +47,7 @@ export async function findServiceCheckFailure(
   }
 }
 
-/** Asks the DNS server for the list of root name servers, because every resolver can answer that question. */
+/** Checks whether a DNS server responds. The query asks for the root name servers, because every resolver can answer that. */
 export async function isDnsServerResponding(host: string, over: DnsQuestion['over'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
   const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', over };
   return (

@@ -24,7 +24,7 @@ import {
 import { proxrollUnitPattern, rebootUnitName } from './unit-names.ts';
 
 export interface TransientUnit {
-  /** The name has no `.service` suffix. Such names are built in `unit-names.ts`. */
+  /** The unit's name without the `.service` suffix, as built by the functions in `unit-names.ts`. */
   readonly unit: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly argv: Argv;
@@ -56,7 +56,7 @@ export async function startTransientUnit(hostShell: HostShell, unit: TransientUn
   return 'already-there';
 }
 
-/** `absent` means that the unit was never started or disappeared with a reboot. */
+/** Describes the state of a systemd unit. `absent` means that the unit was never started, or no longer exists after a reboot. */
 export type SystemdUnitState =
   | { readonly kind: 'absent' }
   | { readonly kind: 'working' }
@@ -64,7 +64,7 @@ export type SystemdUnitState =
   /** `result` is systemd's term for the failure, such as `exit-code`, `signal` or `oom-kill`. */
   | { readonly kind: 'failed'; readonly result: string; readonly exitStatus: number };
 
-/** Source: `man systemctl`, `man systemd.exec`. */
+/** Reads whether a systemd unit is running, has succeeded, has failed or does not exist. Source: `man systemctl`, `man systemd.exec`. */
 export function unitStateQuery(unit: string): Query<SystemdUnitState> {
   const properties = 'LoadState,ActiveState,SubState,Result,ExecMainStatus';
   return textQuery(
@@ -90,7 +90,7 @@ function parseUnitState(text: string, source: CommandOutputOrigin): SystemdUnitS
   if (load === undefined) throw createUnparsableOutputError(source, 'LoadState', text);
   if (load === 'not-found') return { kind: 'absent' };
   switch (active) {
-    // Someone stopped the unit manually, so its result is unknown.
+    // An inactive unit was stopped manually. Its result is unknown, so it is treated like a unit that does not exist.
     case 'inactive':
       return { kind: 'absent' };
     case 'activating':
@@ -118,7 +118,10 @@ const timeoutExitCode = 124;
 export const waitForUnitScript =
   'pid=$(systemctl show "$1" --property=MainPID --value) && [ "${pid:-0}" -gt 0 ] && exec timeout 60 tail --pid="$pid" -s 0.1 -f /dev/null';
 
-/** Returns `unknown` if the program had already exited, or if the host lacks the tools to wait for it. */
+/**
+ * Waits up to a minute for a unit's program to exit. The result is `unknown` if the program had already exited, or if the host lacks the
+ * tools for waiting.
+ */
 export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unknown'> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.unitEnd, 'sh', '-c', waitForUnitScript, 'unit-end', assertNotCliOption(unit)),
@@ -126,16 +129,19 @@ export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unk
   );
 }
 
-/** An upgrade of two thousand packages writes about half of this limit. */
+/** The size limit for reading a unit's log. An upgrade of two thousand packages writes about half as much. */
 export const maxUnitLogBytes = 1_000_000;
 
-/** Redacts secrets. If `tail -c` truncated the log, the first line is dropped, because a partial secret would not be recognised. */
+/**
+ * Redacts the secrets in a log. If the log was cut to its size limit, the incomplete first line is dropped, because a partial secret would
+ * not be recognised.
+ */
 export function sanitizeLogTail(text: string): string {
   const isComplete = Buffer.byteLength(text) < maxUnitLogBytes;
   return redactLikelySecrets(isComplete ? text : text.slice(text.indexOf('\n') + 1));
 }
 
-/** `tail` limits the output in case a program prints messages in an endless loop. */
+/** This script prints a unit's log. `tail` limits its size, in case the unit's program prints messages in an endless loop. */
 export const unitLogScript = 'journalctl "$1" "$2" --output=cat --no-pager | tail -c "$3"';
 
 /** Returns the end of a unit's log, without timestamps and with secrets redacted. */
@@ -179,8 +185,8 @@ export function newUnitLogLinesQuery(unit: string, skipLines: number): Query<str
 }
 
 /**
- * Returns a unit's log since its latest start, without the output of earlier units with the same name. This relies on systemd logging the
- * start before the unit can write anything.
+ * Returns the part of a unit's log since its latest start, which omits the output of earlier units with the same name. This assumes that
+ * systemd logs the start before the unit writes any output.
  *
  * @param log The result of `unitLogQuery`.
  */
@@ -196,7 +202,10 @@ export async function stopUnit(hostShell: HostShell, unit: string): Promise<void
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotCliOption(unit)));
 }
 
-/** Removes a unit that has succeeded. This needs a shorter timeout than `stopUnit`, because there is no process left to wait for. */
+/**
+ * Removes a unit whose program has exited successfully. The timeout is shorter than in `stopUnit`, because there is no process left to wait
+ * for.
+ */
 export async function removeSucceededUnit(hostShell: HostShell, unit: string): Promise<void> {
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotCliOption(unit)));
 }
@@ -206,7 +215,7 @@ export async function resetFailedUnit(hostShell: HostShell, unit: string): Promi
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotCliOption(unit)));
 }
 
-/** Lists proxroll's transient units, sorted by name. Timers keep their suffix, and services do not. */
+/** Lists proxroll's transient systemd units, sorted by name. The `.timer` suffix is kept, and the `.service` suffix is removed. */
 export const proxrollUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--all', '--plain', '--no-legend', '--no-pager', 'proxroll-*'),
   (text) =>
@@ -217,7 +226,10 @@ export const proxrollUnitsQuery: Query<readonly string[]> = textQuery(
 
 const systemStates = /^(initializing|starting|running|degraded|maintenance|stopping)$/;
 
-/** The exit code is ignored, because `systemctl is-system-running` exits with 0 only for `running`. Source: `man systemctl`. */
+/**
+ * Checks whether the host is shutting down. The exit code of `systemctl is-system-running` is ignored, because it is 0 only in the state
+ * `running`. Source: `man systemctl`.
+ */
 export const isShuttingDownQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-system-running'),
   (result, source) => {
@@ -244,7 +256,7 @@ export const failedUnitsQuery: Query<readonly string[]> = textQuery(
   parseUnitNames,
 );
 
-/** A node needs these services. On a standalone node, corosync is inactive. */
+/** The systemd services that a Proxmox VE node needs. On a standalone node, corosync is inactive. */
 const nodeServices = [
   'pve-cluster',
   'corosync',
@@ -259,8 +271,8 @@ const nodeServices = [
 ] as const;
 
 /**
- * Maps each of `nodeServices` to its state, such as `active`, `inactive` or `failed`. The exit code is ignored, because it is 0 only if all
- * are active.
+ * Returns the state of each essential Proxmox VE service, such as `active`, `inactive` or `failed`. The exit code of `systemctl` is
+ * ignored, because it is 0 only if all services are active.
  */
 export const pveServiceStatesQuery: Query<Readonly<Record<string, string>>> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', ...nodeServices),
@@ -273,7 +285,7 @@ export const pveServiceStatesQuery: Query<Readonly<Record<string, string>>> = ra
 
 const rebootVerbs = { normal: 'reboot', soft: 'soft-reboot', quick: 'kexec' } as const;
 
-/** The reboot is delayed by half a second, so that this command can still return its result. */
+/** Builds the command that reboots a host. The reboot is delayed by half a second, so that the command can still return its result. */
 export function rebootCommand(run: string, method: keyof typeof rebootVerbs = 'normal'): ShellCommand {
   const timer = ['--on-active=500ms', '--timer-property=AccuracySec=100ms', '--quiet', '--collect'];
   return mutatingCommand(
@@ -295,7 +307,7 @@ export async function scheduleReboot(hostShell: HostShell, run: string, method?:
   await runCommandOrThrow(hostShell, rebootCommand(run, method));
 }
 
-/** Some systemd versions print a bullet before the name of a failed unit. */
+/** Extracts the unit names from `systemctl list-units`. Some systemd versions print a bullet before the name of a failed unit. */
 function parseUnitNames(text: string): readonly string[] {
   return nonEmptyLines(text)
     .flatMap(

@@ -22,7 +22,7 @@ const commonOptions = [
   formatOption('output', '/dev/null'),
 ];
 
-/** @returns `undefined` if there is nothing to send. */
+/** Builds a curl config file that sends the notifications, or returns `undefined` if there are none. */
 export function buildCurlConfig(notifications: readonly CurlNotification[]): string | undefined {
   if (notifications.length === 0) return undefined;
   return `${notifications.map((notification) => [...commonOptions, ...('request' in notification ? buildHttpOptions(notification.request) : buildMailOptions(notification.mail, notification.message))].join('\n')).join('\nnext\n')}\n`;

@@ -42,7 +42,7 @@ const colours: Readonly<Record<NotificationSeverity, number>> = { info: 0x2e86de
 const suppressNotifications = 1 << 12;
 
 /**
- * Builds the webhook request. Without `wait=true`, Discord does not report a failure to save the message. `allowed_mentions` prevents
+ * Builds the request for a Discord webhook. `wait=true` makes Discord report a failure to save the message. `allowed_mentions` prevents
  * machine names from being treated as mentions.
  */
 export function buildDiscordRequest({ url }: DiscordReceiver, message: NotificationMessage): HttpRequest {
@@ -56,7 +56,7 @@ export function buildDiscordRequest({ url }: DiscordReceiver, message: Notificat
   };
   const address = new URL(url);
   address.searchParams.set('wait', 'true');
-  // Without this parameter, Discord drops the buttons unless a bot created the webhook. Only link buttons are allowed.
+  // Without `with_components`, Discord drops the message's buttons unless a bot created the webhook. Only link buttons are allowed.
   if (links.length > 0) address.searchParams.set('with_components', 'true');
   return buildJsonPostRequest(address.href, body);
 }
@@ -72,7 +72,10 @@ function buildButton({ label, url }: NotificationLink): object {
   return { type: button, style: linkStyle, label: truncateWithEllipsis(label, limits.label), url };
 }
 
-/** To meet the total size limit, facts are dropped from the end. The title and the text are only truncated at their own limits. */
+/**
+ * Builds the Discord embed for a notification. If the embed exceeds Discord's total size limit, its last fields are dropped. The title and
+ * the text are only truncated to their individual limits.
+ */
 function buildEmbed(message: NotificationMessage): object {
   const title = truncateWithEllipsis(escapeMarkdown(toSingleLine(formatNotificationSubject(message))), limits.title);
   const description = truncateWithEllipsis(escapeMarkdown(message.text), limits.description);
@@ -102,14 +105,17 @@ function buildEmbed(message: NotificationMessage): object {
   };
 }
 
-/** Discord renders Markdown everywhere except in the footer. URLs are not escaped. */
+/** Escapes Markdown characters, except inside URLs. Discord renders Markdown in every part of a message except the footer. */
 function escapeMarkdown(text: string): string {
   return text.replace(/https?:\/\/[^\s<>()[\]]+|[\\*_~`|[\]<]|^[#>]/gm, (found) => (found.length === 1 ? `\\${found}` : found));
 }
 
 const errorSchema = z.object({ message: z.string().optional(), code: z.number().optional(), retry_after: z.number().optional() });
 
-/** @returns `later` for a server error or a rate limit, including the delay that Discord requests. */
+/**
+ * Converts Discord's response to a delivery result. After a server error or a rate limit, the result is `later`, with the retry delay that
+ * Discord requests.
+ */
 export function parseDiscordResponse(response: HttpResponse): DeliveryResult {
   if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
   const { message, code, retry_after } = parseJsonResponse(response, errorSchema) ?? {};

@@ -19,12 +19,12 @@ import {
   buildReceiverProbeRequest,
 } from '../core/web-service.ts';
 
-/** From priority 4 the phone plays a sound, and from 8 it keeps ringing. */
+/** Maps each severity to a Gotify priority. The phone plays a sound at priority 4 or higher, and keeps ringing at 8 or higher. */
 const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 4, warning: 5, error: 8 };
 
 export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, message: NotificationMessage): HttpRequest {
   const text = formatPlainTextBody(toShortNotification(message));
-  // Gotify refuses an empty message.
+  // Gotify rejects an empty message, so the outcome is sent instead if there is no text.
   const body = {
     title: truncateWithEllipsis(toSingleLine(formatNotificationSubject(message)), 250),
     message: text === '' ? message.outcome : text,

@@ -26,7 +26,7 @@ const maxTitleLength = 250;
 /** ntfy allows at most three action buttons (server/actions.go). */
 const maxActions = 3;
 
-/** Priority 2 is silent, 3 is the default, and 5 keeps ringing. */
+/** Maps each severity to an ntfy priority. In ntfy, priority 2 is silent, 3 is the default, and 5 keeps the phone ringing. */
 const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 3, warning: 4, error: 5 };
 /** ntfy shows these tags as emojis before the title. */
 const tags: Readonly<Record<NotificationSeverity, string>> = { info: 'information_source', warning: 'warning', error: 'rotating_light' };
@@ -62,7 +62,7 @@ export function parseNtfyResponse(response: HttpResponse): DeliveryResult {
 
 function truncateToBytes(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
-  // The ellipsis takes three bytes. A character that is cut in half decodes to U+FFFD, which is removed.
+  // Three bytes are reserved for the ellipsis. A character that is cut in half decodes to U+FFFD, which is then removed.
   const cut = Buffer.from(text)
     .subarray(0, bytes - 3)
     .toString()

@@ -27,7 +27,10 @@ export function buildWebhookRequest(receiver: WebhookReceiver, message: Notifica
   };
 }
 
-/** Requests the host's root URL, because a request to the webhook URL itself might trigger an action. */
+/**
+ * Builds a request that tests whether the webhook's server is reachable. It uses the root URL, because a request to the webhook URL itself
+ * might trigger an action.
+ */
 export function buildWebhookProbe({ url, trusts }: WebhookReceiver): HttpRequest {
   return { ...buildReceiverProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
 }

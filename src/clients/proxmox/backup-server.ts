@@ -15,7 +15,10 @@ const taskSchema = z.object({
   endtime: optionalJsonField(lenientNumber),
 });
 
-/** A reboot may safely interrupt these tasks. All other types block it, including unknown ones. */
+/**
+ * Matches the types of backup server tasks that a reboot may safely interrupt. A running task of any other type, including an unknown one,
+ * prevents the reboot.
+ */
 const interruptibleTaskTypes = /^(acme-.*|aptupdate|benchmark|logrotate|realm-sync|srv(start|stop|restart|reload)|termproxy)$/;
 
 /**

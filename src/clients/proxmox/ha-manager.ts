@@ -57,7 +57,7 @@ export const haManagerStatusSchema = z.object({
   quorum: optionalJsonField(z.object({ node: optionalJsonField(z.string()), quorate: optionalJsonField(lenientBoolean) })),
 });
 
-/** Timestamps are seconds since the epoch. */
+/** The HA manager's status as the API returns it. All timestamps are in seconds since the epoch. */
 export type HaManagerStatus = z.infer<typeof haManagerStatusSchema>;
 
 /** Reads the HA manager's status through the API. Most fields are missing if HA has never been used. */
@@ -80,7 +80,10 @@ export const haResourcesQuery: Query<readonly HaResource[]> = jsonQuery(pveshGet
   rows.map(({ sid, state }): HaResource => ({ sid, requested: normalizeHaRequestedState(state) })).sort((a, b) => (a.sid < b.sid ? -1 : 1)),
 );
 
-/** `started` is the documented default, and `enabled` its older spelling. */
+/**
+ * Returns `started` if no HA state is configured, which is the documented default, or if the state is `enabled`, which is the older name
+ * for `started`.
+ */
 export function normalizeHaRequestedState(state: string | undefined): string {
   return state === undefined || state === 'enabled' ? 'started' : state;
 }
@@ -127,7 +130,7 @@ function buildHaNodes(status: HaManagerStatus, nowS: number): Readonly<Record<st
   return Object.fromEntries(facts);
 }
 
-/** Resources that the manager has not picked up yet are included, with the state `queued` and no node. */
+/** Lists the HA services with their states. A resource that the HA manager has not processed yet gets the state `queued` and no node. */
 function buildHaServices(status: HaManagerStatus, resources: readonly HaResource[]): readonly HaServiceFacts[] {
   const serviceStatus = status.manager_status?.service_status ?? {};
   const requested = new Map(resources.map((resource) => [resource.sid, resource.requested]));
@@ -179,15 +182,16 @@ export async function requestHaMaintenance(hostShell: HostShell, node: string, a
 }
 
 /**
- * Holds HA's state and configuration. They are normally read from `/etc/pve`, because each equivalent `pvesh` call (PVE::API2::HA::Status
- * and ::Resources) costs a second of CPU and 137 MB.
+ * Holds the HA manager's status and the configured HA resources. Both are normally read from `/etc/pve`, because each equivalent `pvesh`
+ * call (PVE::API2::HA::Status and ::Resources) costs a second of CPU time and 137 MB of memory.
  */
 export interface HaStatusAndResources {
   readonly status: HaManagerStatus;
   readonly resources: readonly HaResource[];
 }
 
-// `.members` always exists. It is read along with the HA files, to tell "HA has no files" from "`/etc/pve` cannot be read".
+// `.members` always exists, and is read together with the optional HA files. If it is missing from the output too, then `/etc/pve` itself
+// cannot be read.
 const sentinelFile = '.members';
 const haFileNames = [sentinelFile, 'manager_status', 'resources.cfg', 'lrm_status'];
 
@@ -239,10 +243,11 @@ function parseHaFiles(stdout: string, source: CommandOutputOrigin): HaStatusAndR
 }
 
 /**
- * Parses sections such as `vm: 101` with indented keys. As in PVE::SectionConfig, only an empty line ends a section.
+ * Parses HA's resources.cfg, which has sections such as `vm: 101` with indented keys. As in PVE::SectionConfig, only an empty line ends a
+ * section.
  *
- * @throws UnparsableOutputError for a line that Proxmox VE would ignore or a state that is given twice, so that `pvesh` decides what it
- *   means.
+ * @throws UnparsableOutputError for a line that Proxmox VE would ignore, or if a section sets its state twice. The caller then reads the
+ * resources through `pvesh` instead.
  */
 function parseHaResources(lines: readonly string[], source: CommandOutputOrigin): readonly HaResource[] {
   const resources = new Map<string, HaResource>();

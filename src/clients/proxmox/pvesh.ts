@@ -1,6 +1,6 @@
 /**
- * Runs cluster-wide queries through `pvesh`. Each costs about a second and 137 MB, so use at most two per poll. Never query another node's
- * path: pvesh forwards that over SSH and hangs for half a minute if the node is off.
+ * Runs cluster-wide queries through `pvesh`. Each call takes about a second and 137 MB of memory, so use at most two per poll. Never query
+ * an API path of another node: pvesh forwards such a request over SSH, and hangs for half a minute if that node is off.
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
@@ -110,11 +110,11 @@ export function isNonConsoleTask({ type }: Pick<TaskFacts, 'type'>): boolean {
 export interface StorageConfig {
   readonly storage: string;
   readonly plugin: string;
-  /** This is also true for storage types that are always shared. */
+  /** True if the storage has the `shared` option, or is of a type that is always shared. */
   readonly shared: boolean;
   readonly enabled: boolean;
   readonly content: readonly string[];
-  /** If this is missing, the storage is configured for all nodes. */
+  /** The nodes to which the storage is restricted. If the field is missing, the storage is configured for all nodes. */
   readonly nodes?: readonly string[];
 }
 

@@ -11,7 +11,10 @@ import { inlineSecretMessage } from '../sections/receivers.ts';
 import { configSchema } from '../schema.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 
-/** Values are converted in several passes, because the schema only validates the inside of an entry once the entry's `kind` is valid. */
+/**
+ * Values are converted in up to this many passes. Several are needed because the schema validates the settings inside an entry only after
+ * the entry's `kind` has become valid.
+ */
 const maxRounds = 5;
 
 /** Returns the raw configuration with its values converted to fit the schema. Real mistakes are left for the schema to report. */
@@ -77,9 +80,9 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   const { expected } = issue;
   if (expected === 'array' && meansEmpty(rawValue, issue.path, true)) return [];
   if ((expected === 'object' || expected === 'record') && meansEmpty(rawValue, issue.path, expected === 'record')) return {};
-  // `guests: shutdown` sets the default policy.
+  // `guests: shutdown` is shorthand for `guests: { default: shutdown }`.
   if (expected === 'object' && issue.path.join('.') === 'guests' && typeof rawValue === 'string') return { default: rawValue };
-  // Windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
+  // Maintenance windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
   if (expected === 'array' && issue.path[0] === 'windows' && isYamlMapping(rawValue))
     return Object.entries(rawValue).map((entry) => entry.join(' '));
   // An exporter may list its machines directly, as in `node: [nas, pve1]`.
@@ -103,19 +106,25 @@ function expectsScalar(issue: z.core.$ZodIssue): boolean {
   return issue.code === 'invalid_value';
 }
 
-/** Only paths in well-known folders count as files, because another text that starts with a slash could be the secret itself. */
+/**
+ * Matches a secret value that is really the path of a file with the secret. Only paths in well-known folders match, because a secret itself
+ * could also start with a slash.
+ */
 const secretFilePattern = /^\/(etc|home|mnt|opt|root|run|srv|usr|var)\/[\w.+/-]*[\w]$/;
 
 function parseNumber(text: string, path: readonly PropertyKey[]): number | undefined {
   if (path[path.length - 1] === 'vmid') return parseVmidReference(text);
-  // Three digits after a point are not accepted, because the point could be a thousands separator.
+  // A number such as `1.000` is not accepted, because the dot could be a thousands separator.
   const parsed = /^\+?(\d+(\.\d{1,2})?(e\+?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(parsed)) return parsed;
   const unit = getConfigKeyUnit(path.map(String));
   return unit === undefined ? undefined : parseQuantity(text, unit);
 }
 
-/** If one of these keys is written without a value, the user could mean either "none" or "the default", so the value is not converted. */
+/**
+ * These keys have a default that is not empty. If such a key is written without a value, the user could mean either "none" or "the
+ * default", so no value is assumed.
+ */
 const keysWithNonEmptyDefault: ReadonlySet<PropertyKey | undefined> = new Set(['receivers', 'hold_paths', 'prometheus']);
 
 function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
@@ -128,8 +137,8 @@ function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boo
 }
 
 /**
- * Matches the keys whose string value is not split into a list at commas, because one entry can contain a comma, as in `sat,sun
- * 04:00-08:00`.
+ * Matches the keys whose value must not be split into a list at commas, because a single entry can contain one, as in the maintenance
+ * window `sat,sun 04:00-08:00`.
  */
 const keysWithCommasPattern = /^windows$|\.checks$/;
 
@@ -146,7 +155,10 @@ function parseBoolean(rawValue: unknown): boolean | undefined {
   return on === undefined && off === undefined ? undefined : on !== undefined;
 }
 
-/** Converts a list whose items look like `110: dns1`, or like `name: nas` with further settings. */
+/**
+ * Converts a YAML list to a mapping. Each list item is either a single pair such as `110: dns1`, or a group of settings that includes a
+ * `name` or `vmid`, which becomes the key.
+ */
 function convertListToMapping(list: readonly unknown[], path: readonly PropertyKey[]): unknown {
   const entries = list.flatMap((entry): readonly (readonly [string, unknown])[] => {
     if (!isYamlMapping(entry)) return [];

@@ -22,7 +22,10 @@ export interface ClusterConfig {
   readonly mappings: readonly ResourceMappingFacts[];
   readonly replication: readonly ReplicationJob[];
   readonly haRules: readonly HaRule[];
-  /** HA does not move these services back to a preferred node. They have `failback 0`, or on Proxmox VE 8 their group has `nofailback`. */
+  /**
+   * Lists the HA services that are not moved back to their preferred node, because they have `failback 0` or, on Proxmox VE 8, their group
+   * has `nofailback`.
+   */
   readonly withoutFailback: readonly string[];
   /** Maps each SDN network to the nodes that have it. A network is omitted if its zone is not restricted to certain nodes. */
   readonly networkNodes: Readonly<Record<string, readonly string[]>>;
@@ -30,7 +33,10 @@ export interface ClusterConfig {
   readonly storageServers: Readonly<Record<string, string>>;
   /** Maps each storage name to its snippets folder. */
   readonly snippetFolders: Readonly<Record<string, string>>;
-  /** Lists all storages by name. It is missing if a storage has an unknown type, which only Proxmox VE can interpret. */
+  /**
+   * Lists all storages by name. The field is missing if any storage has a type that proxroll does not know, because only Proxmox VE can
+   * interpret such a storage.
+   */
   readonly storages?: readonly StorageConfig[];
   /** This is the unparsed `crs` (cluster resource scheduler) setting from datacenter.cfg. */
   readonly crs?: string;
@@ -40,8 +46,8 @@ export interface ClusterConfig {
   readonly maxWorkers?: number;
 }
 
-// `.vmlist` always exists. It is read along with the optional config files, to tell "those files are missing" from "`/etc/pve` cannot be
-// read".
+// `.vmlist` always exists, and is read together with the optional config files. If it is missing from the output too, then `/etc/pve`
+// itself cannot be read.
 const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
@@ -49,9 +55,10 @@ const configFiles = [
 ];
 
 /**
- * Reads all these config files with one command. Missing files are normal, because not every cluster has HA rules, mappings or replication.
+ * Reads the cluster's config files in `/etc/pve` with one command. Missing files are normal, because not every cluster has HA rules,
+ * mappings or replication.
  *
- * @throws CommandFailedError if even the guest list cannot be read.
+ * @throws CommandFailedError if `/etc/pve/.vmlist`, which always exists, cannot be read.
  */
 export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'grep', '-sH', '', sentinelFile, ...configFiles.map((file) => `/etc/pve/${file}`)),
@@ -115,7 +122,7 @@ function isSet(section: Section, name: string): boolean {
   return /^(1|yes|on|true|)$/i.test(getValue(section, name) ?? '0');
 }
 
-/** Each device has one line, such as `map id=10de:1eb8,node=pve1,path=0000:01:00.0`. */
+/** Parses resource mappings. Each mapped device has one line, such as `map id=10de:1eb8,node=pve1,path=0000:01:00.0`. */
 function parseMappings(kind: ResourceMappingFacts['kind'], sections: readonly Section[]): readonly ResourceMappingFacts[] {
   return sections.map((section) => {
     const nodes = section.keys.flatMap(([key, value]) => (key === 'map' ? (/(?:^|,)node=([^,]+)/.exec(value)?.[1] ?? []) : []));
@@ -148,7 +155,10 @@ function parseNodeList(section: Section): { readonly nodes: readonly string[]; r
   return { nodes: entries.map(([name = '']) => name), ...(Object.keys(priorities).length === 0 ? {} : { priorities }) };
 }
 
-/** Proxmox VE 8 uses HA groups instead of rules. The groups file disappears once Proxmox VE has converted them. */
+/**
+ * Converts the HA groups of Proxmox VE 8 to the equivalent node affinity rules. Proxmox VE deletes the groups file once it has done this
+ * conversion itself.
+ */
 function convertGroupsToRules(groups: readonly Section[], resources: readonly Section[]): readonly HaRule[] {
   return groups.map((group) => ({
     kind: 'node-affinity',
@@ -182,8 +192,8 @@ function mapNetworksToNodes(zones: readonly Section[], vnets: readonly Section[]
 }
 
 /**
- * These are the default content types of each storage plugin (`plugindata` in pve-storage). GlusterFS is omitted on purpose, because
- * Proxmox VE 9 ignores leftover GlusterFS sections.
+ * The default content types of each storage plugin (`plugindata` in pve-storage). GlusterFS is omitted on purpose, because Proxmox VE 9
+ * ignores GlusterFS sections that remain in storage.cfg.
  */
 const defaultContentByType: Readonly<Record<string, readonly string[] | undefined>> = {
   ...{ btrfs: ['images', 'rootdir'], dir: ['images', 'rootdir'], lvmthin: ['images', 'rootdir'], zfspool: ['images', 'rootdir'] },
@@ -191,7 +201,10 @@ const defaultContentByType: Readonly<Record<string, readonly string[] | undefine
   ...{ rbd: ['images'], zfs: ['images'], cephfs: ['backup'], pbs: ['backup'], esxi: ['import'] },
 };
 
-/** The storage `local` always points to `/var/lib/vz`, whatever the file says (`parse_config` in PVE::Storage::Plugin). */
+/**
+ * Parses the sections of storage.cfg. The storage `local` always points to `/var/lib/vz`, even if the file says otherwise (`parse_config`
+ * in PVE::Storage::Plugin).
+ */
 function parseStorages(sections: readonly Section[]): readonly StorageConfig[] | undefined {
   const isLocal = (section: Section) => section.type === 'dir' && /^(\/var\/lib\/vz)?$/.test(getValue(section, 'path') ?? '');
   const valid = sections.filter((section) => section.id !== 'local' || isLocal(section));
@@ -230,8 +243,8 @@ function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippe
 }
 
 /**
- * iSCSI and ZFS over iSCSI name their server in `portal`, which may include a port. LVM on an iSCSI LUN names that storage in `base`
- * (`STORAGE:VOLUME`), and depends on the same server.
+ * Maps each network storage to its server. iSCSI and ZFS over iSCSI storages give the server in `portal`, possibly with a port. An LVM
+ * storage on an iSCSI LUN refers to the iSCSI storage in `base` (`STORAGE:VOLUME`), and so depends on the same server.
  */
 function findStorageServers(storages: readonly Section[]): ClusterConfig['storageServers'] {
   return Object.fromEntries(

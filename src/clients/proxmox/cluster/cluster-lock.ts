@@ -20,6 +20,8 @@ const lockFolder = '/etc/pve/priv/lock/proxroll';
 const holderFile = '/etc/pve/priv/proxroll-holder.json';
 
 /**
+ * Takes the cluster-wide lock by creating its folder in `/etc/pve`.
+ *
  * @returns `busy` if any node, including this one, already holds the lock.
  * @throws CommandFailedError if the cluster has no quorum.
  * @throws ShellError if the command could not be run.
@@ -48,14 +50,14 @@ export async function refreshClusterLock(hostShell: HostShell): Promise<void> {
 }
 
 /**
- * Setting the timestamp to 0 asks pmxcfs to remove the lock if it has not been refreshed for 120 s. The exit code does not show whether the
- * lock was removed, so try `createClusterLock` a moment later.
+ * Asks pmxcfs to remove the cluster lock if it has not been refreshed for 120 s. The request is made by setting the lock folder's timestamp
+ * to 0. The exit code does not show whether the lock was removed, so try `createClusterLock` a moment later.
  */
 export async function expireStaleClusterLock(hostShell: HostShell): Promise<void> {
   await hostShell.shell.run(hostShell.host, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-d', '@0', lockFolder));
 }
 
-/** This succeeds even if the lock is already gone. */
+/** Releases the cluster-wide lock. This succeeds even if the lock no longer exists. */
 export async function removeClusterLock(hostShell: HostShell): Promise<void> {
   await runIgnoringMissingFile(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rmdir', lockFolder));
 }

@@ -27,7 +27,7 @@ export interface GuestResource extends Pick<GuestFacts, 'vmid' | 'kind' | 'node'
 
 export interface NodeResource extends Omit<PvestatdNodeStatus, 'writtenAtS'> {
   readonly name: string;
-  /** The status is `online`, `offline`, or `unknown` for a member that reports nothing. */
+  /** The node's status is `online` or `offline`. It is `unknown` if the node is a cluster member but reports no status. */
   readonly status: string;
 }
 
@@ -150,7 +150,7 @@ function toStorageFacts(row: z.infer<typeof storageSchema>): StorageFacts {
     shared: row.shared === true || isSharedStorageType(plugin),
     available: row.status === 'available',
     content: splitAndSortList(row.content),
-    // An iSCSI target reports the size 0.
+    // Free space is omitted if the storage reports a size of 0, as an iSCSI target does.
     ...(row.disk === undefined || row.maxdisk === undefined || row.maxdisk === 0
       ? {}
       : { room: { totalBytes: row.maxdisk, freeBytes: row.maxdisk - row.disk } }),

@@ -33,7 +33,7 @@ export const corosyncConfiguredVotesQuery: Query<CorosyncConfiguredVotes> = coro
 export interface CorosyncMember {
   readonly name: string;
   readonly votes: number;
-  /** The array index is the corosync link number. */
+  /** The node's address on each corosync link, indexed by link number. */
   readonly addresses: readonly (string | undefined)[];
 }
 
@@ -57,8 +57,10 @@ function parseMembers(getText: GetFileText, createError: CreateParseError): read
 }
 
 /**
- * @param parse Receives a function that returns a file's text without comments (`undefined` if the file is missing), and a function that
- *   creates the parse error for a file.
+ * Creates a query that reads both copies of corosync.conf.
+ *
+ * @param parse Receives two functions. The first returns a file's text without comments, or `undefined` if the file is missing. The second
+ * creates the parse error for a file.
  */
 function corosyncFilesQuery<T>(parse: (getText: GetFileText, createError: CreateParseError) => T): Query<T> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-H', '.', clusterFilePath, localFilePath), (result, source, fail) => {
@@ -92,7 +94,7 @@ function parseNodeSections(
 ): readonly { readonly name: string; readonly nodeId: number; readonly body: string }[] {
   return [...text.matchAll(/^[ \t]*node\s*\{([^{}]*)\}/gm)]
     .map(([, body = '']) => {
-      // Proxmox VE uses the address if a hand-written list has no names.
+      // A hand-written corosync.conf may omit node names. Proxmox VE then uses the node's address as its name.
       const [name, id] = [findValue(body, 'name') ?? findValue(body, 'ring0_addr'), findValue(body, 'nodeid')];
       if (name === undefined || id === undefined || !/^\d+$/.test(id)) throw createError();
       return { name, nodeId: Number(id), body };

@@ -25,11 +25,14 @@ export type ClusterMemberList =
       readonly configVersion: number;
       readonly quorate: boolean;
       readonly nodes: readonly ClusterMember[];
-      /** This is set if pmxcfs has not reached the cluster since it started. It explains why the state of the other nodes is unknown. */
+      /**
+       * Set if pmxcfs has not connected to the cluster since it started. The text explains to the user why the state of the other nodes is
+       * unknown.
+       */
       readonly unheard?: string;
     };
 
-/** A member's address is the one to which that node resolves its own hostname. */
+/** Describes a node of the cluster. `address` is the IP address to which that node resolves its own hostname. */
 export type ClusterMember = Pick<NodeFacts, 'name' | 'nodeId' | 'online' | 'address'>;
 
 export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
@@ -63,8 +66,8 @@ export const clusterMembersQuery: Query<ClusterMemberList> = jsonQuery(
 );
 
 /**
- * A node counts as standalone only if it has no corosync configuration. If it has one but pmxcfs lists no members, the configured nodes are
- * returned, with only the local node online and without quorum.
+ * Reads the cluster's members. A node counts as standalone only if it has no corosync.conf. If the file exists but pmxcfs lists no members,
+ * the nodes from the file are returned, with only the local node online and without quorum.
  */
 export async function readClusterMembers(hostShell: HostShell): Promise<ClusterMemberList> {
   const members = await runQuery(hostShell, clusterMembersQuery);
@@ -86,7 +89,7 @@ export async function readClusterMembers(hostShell: HostShell): Promise<ClusterM
   };
 }
 
-/** An outdated corosync.conf may not even list the local node. */
+/** Adds the local node to the list if it is missing, which can happen with an outdated corosync.conf. */
 function withLocalNode<T extends { readonly name: string; readonly nodeId: number }>(nodes: readonly T[], ownNode: string) {
   return nodes.some(({ name }) => name === ownNode) ? nodes : [...nodes, { name: ownNode, nodeId: 0 }];
 }
@@ -124,7 +127,10 @@ export const guestLocationsQuery: Query<readonly GuestLocation[]> = jsonQuery(
       .sort((a, b) => a.vmid - b.vmid),
 );
 
-/** Checks the owner's write bit on the `local` link, as Proxmox VE does. pmxcfs sets it only while the node has quorum. */
+/**
+ * Checks whether `/etc/pve` is writable. Like Proxmox VE, this tests the owner's write permission on the `/etc/pve/local` link, which is
+ * set only while the node has quorum.
+ */
 export const pmxcfsWritableQuery: Query<'writable' | 'read-only' | 'not-mounted'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%A', '/etc/pve/local'),
   'not-mounted',

@@ -5,9 +5,12 @@ import type { QdeviceState } from '../pvesh.ts';
 import { rawQuery, nonEmptyLines, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
 
 export interface QuorumStatus extends Omit<QuorumFacts, 'qdevice'> {
-  /** Lists the members that are present, sorted by node id. Match them by id, because their names depend on the resolver. */
+  /**
+   * Lists the members that corosync currently sees, sorted by node id. Compare members by id, because their names depend on name
+   * resolution.
+   */
   readonly members: readonly QuorumMember[];
-  /** This is missing if corosync lists no quorum device. */
+  /** The number of votes of the quorum device (QDevice). The field is missing if corosync lists no such device. */
   readonly qdeviceVotes?: number;
 }
 
@@ -34,7 +37,7 @@ export const quorumQuery: Query<QuorumStatus> = rawQuery(
 );
 
 /**
- * Node ids may be printed in decimal or hexadecimal.
+ * Parses the output of `corosync-quorumtool -s`, in which node ids may be decimal or hexadecimal.
  *
  * @throws UnparsableOutputError if a field is missing or invalid.
  */
@@ -60,7 +63,10 @@ export function parseQuorumStatus(text: string, source: CommandOutputOrigin): Qu
   };
 }
 
-/** The quorum device is trusted if it says that it is connected, and all present members see it alive and voting. */
+/**
+ * Combines corosync's quorum status with the state of the quorum device. The device's vote is relied on only if the device reports that it
+ * is connected, and every present member sees it as alive and voting.
+ */
 export function buildQuorumFacts(status: QuorumStatus, device: QdeviceState): QuorumFacts {
   const { quorate, expectedVotes, totalVotes, threshold, flags } = status;
   return { quorate, expectedVotes, totalVotes, threshold, flags, qdevice: buildQdeviceFacts(status, device) };

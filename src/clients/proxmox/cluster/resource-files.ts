@@ -1,6 +1,6 @@
 /**
- * Builds the list of guests, nodes and storages from files that pmxcfs keeps in memory. The result equals `/cluster/resources`
- * (PVE::API2::Cluster and ::Tools), but takes milliseconds, whereas pvesh needs a second of CPU and 137 MB.
+ * Builds the list of guests, nodes and storages from files in `/etc/pve`. The result is the same as that of the `/cluster/resources` API
+ * (PVE::API2::Cluster and ::Tools), but takes milliseconds, whereas pvesh needs a second of CPU time and 137 MB of memory.
  */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
@@ -48,7 +48,11 @@ export const clusterResourceFileQueries = {
 
 type ResourceFiles = QueryResults<typeof clusterResourceFileQueries>;
 
-/** @returns `undefined` if a file is missing or has an unknown format, in which case the caller has to use `pvesh`. */
+/**
+ * Builds the list of guests, nodes and storages from the files in `/etc/pve`.
+ *
+ * @returns `undefined` if a file is missing or has an unknown format, in which case the caller has to use `pvesh`.
+ */
 export function buildClusterResourcesFromFiles(results: ResourceFiles): ClusterResources | undefined {
   const files = combineQueryResults(results);
   if (!files.known) return undefined;
@@ -64,7 +68,10 @@ export async function readClusterResources(hostShell: HostShell): Promise<QueryR
   return getClusterResourcesWithApiFallback(hostShell, await runQueries(hostShell, clusterResourceFileQueries));
 }
 
-/** Falls back to one pvesh call if the files are incomplete. */
+/**
+ * Returns the cluster's guests, nodes and storages from the given `/etc/pve` files, or through one `pvesh` call if the files are
+ * incomplete.
+ */
 export async function getClusterResourcesWithApiFallback(
   hostShell: HostShell,
   files: ResourceFiles,
@@ -98,7 +105,10 @@ function listMembers(members: ClusterMemberList): readonly { readonly name: stri
   return members.kind === 'lone' ? [{ name: members.ownNode, online: true }] : members.nodes;
 }
 
-/** An offline node keeps its memory size and CPU count, but its memory usage and uptime are dropped. */
+/**
+ * Builds the resource entry of each node. For an offline node, the memory size and CPU count are included, but the memory usage and uptime
+ * are not.
+ */
 function buildNodeResources(members: ClusterMemberList, { nodes }: PvestatdClusterStatus): readonly NodeResource[] {
   return listMembers(members).map(({ name, online }) => {
     const { memoryBytes, uptimeS, maxMemoryBytes, processors } = nodes.get(name) ?? {};
@@ -130,7 +140,7 @@ function buildStorageFacts(
             shared,
             available: reported !== undefined,
             content,
-            // An iSCSI target reports the size 0.
+            // Free space is omitted if the storage reports a size of 0, as an iSCSI target does.
             ...(usedBytes === undefined || totalBytes === 0 ? {} : { room: { totalBytes, freeBytes: totalBytes - usedBytes } }),
           };
         }),

@@ -1,7 +1,7 @@
 /**
- * Reads the status that each node broadcasts every ten seconds about itself, its guests and its storages (`broadcast_rrd` in
- * PVE::Service::pvestatd). pmxcfs keeps it in memory and drops a row after five minutes by its own clock, so no row is older than that even
- * if the nodes' clocks differ.
+ * Reads the status that each node's pvestatd broadcasts every ten seconds about the node, its guests and its storages (`broadcast_rrd` in
+ * PVE::Service::pvestatd). pmxcfs discards an entry five minutes after receiving it, so no entry is older than that even if the nodes'
+ * clocks differ.
  */
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
@@ -53,7 +53,8 @@ export const pvestatdStatusQuery: Query<PvestatdClusterStatus> = textQuery(
     const guests = new Map<number, PvestatdGuestStatus>();
     const nodes = new Map<string, PvestatdNodeStatus>();
     const storages = new Map<string, PvestatdStorageStatus>();
-    // pmxcfs regenerates the file for each reader, so a concurrent reader can truncate our copy.
+    // Output without a final line break is incomplete. pmxcfs regenerates the file for each reader, so a concurrent read by another process
+    // can truncate this one.
     if (text !== '' && !text.endsWith('\n')) throw createUnparsableOutputError(source, 'the end of the rows', text.slice(-100));
     for (const line of text.split('\n')) {
       if (line === '') continue;
@@ -68,7 +69,10 @@ export const pvestatdStatusQuery: Query<PvestatdClusterStatus> = textQuery(
   },
 );
 
-/** Proxmox VE 8 and 9 use different row prefixes, and each node writes those of its own release. */
+/**
+ * Maps the prefix of a line in `/etc/pve/.rrd` to what the line describes. Proxmox VE 8 and 9 use different prefixes, and each node writes
+ * those of its own release.
+ */
 const rowKindsByPrefix: Readonly<Record<string, 'guest' | 'node' | 'storage' | undefined>> = {
   'pve-vm-9.0': 'guest',
   'pve2.3-vm': 'guest',
@@ -78,7 +82,10 @@ const rowKindsByPrefix: Readonly<Record<string, 'guest' | 'node' | 'storage' | u
   'pve2-storage': 'storage',
 };
 
-/** After a guest migrates between nodes with different releases, it has a row in both formats for five minutes. */
+/**
+ * Stores a status row unless the map has a newer one for the same key. After a guest migrates between nodes with different Proxmox VE
+ * releases, it has a row in each release's format for five minutes.
+ */
 function keepNewer<K, V extends Row>(rows: Map<K, V>, key: K, row: V): void {
   const other = rows.get(key);
   if (other === undefined || other.writtenAtS <= row.writtenAtS) rows.set(key, row);
@@ -115,7 +122,7 @@ function parseStorageRow(rest: string, line: string, source: CommandOutputOrigin
   return { writtenAtS: Number(writtenAtS), ...parseNumbers({ totalBytes: total, usedBytes: used }, line, source) };
 }
 
-/** pvestatd writes `U` for an undefined value. */
+/** Parses the numeric fields of a status row, in which pvestatd writes `U` for an undefined value. */
 function parseNumbers<K extends string>(
   texts: Readonly<Record<K, string | undefined>>,
   line: string,

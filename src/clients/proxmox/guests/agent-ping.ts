@@ -5,7 +5,10 @@
 import { commandTimeoutsMs, readOnlyCommand } from '../../core/command.ts';
 import { rawQuery, type Query } from '../../core/query.ts';
 
-/** These messages were recorded from `qm agent VMID ping` on a real node. A busy agent causes the "got timeout" error of QMPClient.pm. */
+/**
+ * Matches the errors of `qm agent VMID ping` that mean that the guest agent is unavailable, as recorded on a real node. A busy agent causes
+ * the "got timeout" error of QMPClient.pm.
+ */
 const agentUnavailablePattern = /QEMU guest agent is not running|No QEMU guest agent configured|VM \d{1,9} is not running|got timeout/;
 
 /**

@@ -34,8 +34,8 @@ export const agentExecStatusSchema = z.looseObject({
 });
 
 /**
- * Parses the result of `qm guest exec`. The exit code of qm says nothing about the program in the guest, whose own exit code is in the JSON
- * output. Source: recordings `qm-guest-exec`.
+ * Parses the result of `qm guest exec`. The exit code of the program in the guest is taken from the JSON output, because qm's own exit code
+ * does not reflect it. Source: recorded output of `qm guest exec`.
  */
 export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandResult): GuestAgentExecResult {
   const parsed = agentExecStatusSchema.safeParse(tryParseJson(stdout));
@@ -45,7 +45,11 @@ export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandRe
   return toAgentExecResult(parsed.data, decodeQmOutput, tookMs);
 }
 
-/** @param decode Converts the agent's encoding of stdout and stderr to text. */
+/**
+ * Converts the guest agent's status for a command to a result.
+ *
+ * @param decode Converts the agent's encoding of stdout and stderr to text.
+ */
 export function toAgentExecResult(
   data: z.output<typeof agentExecStatusSchema>,
   decode: (data: string) => string,
@@ -58,7 +62,7 @@ export function toAgentExecResult(
   return { kind: 'ended', answer: { exitCode, stdout: decode(data['out-data']), stderr: decode(data['err-data']), tookMs } };
 }
 
-/** qm treats each output byte as one character, so UTF-8 has to be decoded again. */
+/** Decodes a guest's output as UTF-8. This is needed because qm returns each byte as a separate Latin-1 character. */
 function decodeQmOutput(data: string): string {
   return Buffer.from(data, 'latin1').toString('utf8');
 }
@@ -149,7 +153,11 @@ for (my $pause = 0.03; time < $end; $pause *= 1.5) {
 print "late\\n";
 `;
 
-/** @param maxOutputBytes The limit for the program's stdout and stderr combined. */
+/**
+ * Builds the command that runs a program in a VM through the guest agent's socket.
+ *
+ * @param maxOutputBytes The limit for the program's stdout and stderr combined.
+ */
 export function buildAgentSocketCommand(
   vmid: number,
   [path, ...arg]: Argv,
@@ -158,7 +166,7 @@ export function buildAgentSocketCommand(
 ): ShellCommand {
   const input = stdin === undefined ? {} : { 'input-data': Buffer.from(stdin).toString('base64') };
   const request = { execute: 'guest-exec', arguments: { path, arg, ...input, 'capture-output': true } };
-  // Base64 encodes three bytes as four characters.
+  // The limit is raised by a third, because the agent sends the output in Base64.
   const maxBase64Length = Math.ceil((maxOutputBytes * 4) / 3) + 4096;
   return {
     argv: ['perl', '-e', agentSocketScript, `/var/run/qemu-server/${vmid}.qga`, `${Math.ceil(deadlineMs / 1000)}`, `${maxBase64Length}`],
@@ -173,6 +181,8 @@ const endedSchema = z.object({ return: agentExecStatusSchema });
 const refusedSchema = z.object({ error: z.object({ desc: z.string() }) });
 
 /**
+ * Parses the output of the script that runs a program through the guest agent's socket.
+ *
  * @returns `undefined` if the socket could not be opened, because the VM is stopped or on another node, or the socket has a different path.
  */
 export function parseAgentSocketOutput({ stdout, tookMs }: CommandResult): GuestAgentExecResult | undefined {

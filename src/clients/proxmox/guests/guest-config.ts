@@ -1,4 +1,4 @@
-/** Parses the guest config files in pmxcfs, as far as they decide whether a guest can be migrated. */
+/** Parses the settings in guest config files that determine whether a guest can be migrated. */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume, MappedDevice } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -11,7 +11,7 @@ import { rawQuery, nonEmptyLines, createUnparsableOutputError, type Query, type 
 export interface GuestConfigFile {
   readonly node: string;
   readonly kind: GuestKind;
-  /** The config is unknown if the file is damaged. The reason then names the invalid line. */
+  /** The guest's parsed configuration. If the file is damaged, the value is unknown, with a reason that names the invalid line. */
   readonly config: QueryResult<GuestConfig>;
   /** The template flag, the tags and the lock are available even if the file is damaged. */
   readonly marks: GuestMetadata;
@@ -59,8 +59,8 @@ function endOfLine(text: string, from: number): number {
 
 interface CachedConfig extends Omit<GuestConfigFile, 'node' | 'kind'> {
   /**
-   * The part of grep's output that belongs to this file. It is replaced on every read even if unchanged, because a string slice keeps the
-   * whole output in memory that it was cut from.
+   * The part of grep's output that belongs to this config file. The string is replaced on every read, even if it is unchanged. It is a
+   * slice of the complete output, so keeping the old string would keep the old output in memory.
    */
   readonly printed: string;
 }
@@ -88,7 +88,10 @@ function indexConfigsByVmid(files: ReadonlyMap<string, string>): ReadonlyMap<num
   return configs;
 }
 
-/** The lines are copied by joining and splitting them, because a string slice would keep grep's whole output in memory. */
+/**
+ * Returns one file's lines from grep's output, without the path prefix. The lines are joined and split again to force a copy, because a
+ * string slice would keep grep's whole output in memory.
+ */
 function extractFileLines(printed: string, path: string): readonly string[] {
   const lines = nonEmptyLines(printed).map((line) => line.slice(path.length + 1));
   return lines.join('\n').split('\n');
@@ -150,7 +153,8 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
     ...(/^w(in|xp|2k|vista)/.test(values.get('ostype') ?? '') ? { isWindows: true as const } : {}),
     ...(getPropertyStringValue(values.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
     ...(needs.length === 0 ? {} : { needs }),
-    // For a container, `cores` is only a limit, so it can also start on a node with fewer cores.
+    // The CPU count is recorded only for VMs. A container's `cores` setting is just an upper limit, so the container can also start on a
+    // node with fewer cores.
     ...(kind === 'qemu' && processors > 1 ? { processors } : {}),
     ...(boundFrom === undefined || boundFrom === 0 ? {} : { boundFrom }),
   };
@@ -160,7 +164,7 @@ function parseInteger(text = '', factor = 1): number | undefined {
   return /^\d+$/.test(text) ? Number(text) * factor : undefined;
 }
 
-/** The list has the format `0,5,8-11`. */
+/** Returns the lowest CPU number in a list such as `0,5,8-11`. */
 function findLowestCpu(list: string): number | undefined {
   const numbers = list.match(/\d+/g)?.map(Number) ?? [];
   return numbers.length === 0 ? undefined : Math.min(...numbers);
@@ -191,7 +195,10 @@ function parseMappedDevice(key: string, value: string): MappedDevice | undefined
     : { key, kind: deviceType === 'hostpci' ? 'pci' : deviceType === 'usb' ? 'usb' : 'dir', mapping };
 }
 
-/** pct also accepts raw entries in lxc's own syntax, such as `lxc.mount.entry = …`. */
+/**
+ * Parses a `key: value` line of a guest config. A container's config may also have lines in LXC's own syntax, such as `lxc.mount.entry =
+ * …`.
+ */
 function parseKeyValue(line: string): readonly [key: string, value: string] | undefined {
   const [, key, value] = /^([A-Za-z][\w.-]*(?=:)|lxc\.[\w.-]*(?=\s*=))\s*[:=](.*)$/s.exec(line) ?? [];
   return key === undefined || value === undefined ? undefined : [key, value.trim()];
@@ -269,18 +276,19 @@ function parseStorageName(volume: string): { readonly storage?: string } {
 }
 
 /**
- * Returns whether a config entry ties a running VM to its node. Mapped devices count too, because only some PCI devices support live
- * migration and the guest config does not say which.
+ * Returns whether a config entry prevents a VM from being live-migrated. Mapped devices are assumed to prevent it, because only some PCI
+ * devices support live migration and the guest config does not say which.
  */
 function preventsLiveMigration(kind: GuestKind, key: string, value: string): boolean {
-  // A container's devices usually exist on other nodes too. They are checked through `GuestConfig.needs` instead.
+  // A container's devices do not count here, because they usually exist on other nodes too. Whether they do is checked separately, through
+  // `GuestConfig.needs`.
   if (kind === 'lxc') return false;
   if (/^usb\d+$/.test(key)) return getPropertyStringDefaultValue(value, 'host') !== 'spice';
   if (/^serial\d+$/.test(key)) return value !== 'socket';
   return /^(hostpci\d+|parallel\d+|virtiofs\d+|ivshmem|amd-sev|intel-tdx)$/.test(key);
 }
 
-/** qm uses kvm64 if the config names no type. */
+/** Returns a VM's CPU type. If the config names no type, Proxmox VE uses `kvm64`. */
 function parseCpuType(value: string | undefined): string {
   return (value === undefined ? undefined : getPropertyStringDefaultValue(value, 'cputype')) ?? 'kvm64';
 }

@@ -1,6 +1,9 @@
 /** Parses the property strings in guest configs. These are comma-separated `name=value` options, of which the first may omit its name. */
 
-/** Returns the option whose name may be omitted. For `file`, both `local:1,size=1G` and `file=local:1,size=1G` yield `local:1`. */
+/**
+ * Returns the value of the option that may be written first without its name. For example, for the name `file`, both `local:1,size=1G` and
+ * `file=local:1,size=1G` yield `local:1`.
+ */
 export function getPropertyStringDefaultValue(value: string, name: string): string | undefined {
   const first = value.split(',')[0] ?? '';
   // A volume path may contain an equals sign, so the first part only counts as a named option if a plain word precedes the sign.

@@ -1,6 +1,6 @@
 /**
- * Builds `qm` and `pct` commands, most of which are the same for both tools. They must run on the node that has the guest. Slow operations
- * are returned as argv, to be run in a transient systemd unit.
+ * Builds `qm` and `pct` commands, which must run on the node that hosts the guest. For slow operations, only the arguments are returned, so
+ * that the caller can run them in a transient systemd unit.
  */
 import { getGuestCliTool, type GuestStatus } from '../../../model/guests/guest.ts';
 import type { Argv, ShellCommand, GuestAccessViaNode } from '../../../ports/shell.ts';
@@ -88,8 +88,8 @@ export function guestShutdownArgv({ kind, vmid }: Guest, timeoutS: number): Argv
 export const containerRestartScript = 'pct shutdown "$1" --timeout "$2" && pct start "$1"';
 
 /**
- * Shuts the guest down and starts it again, which applies a VM's pending config changes. On a timeout the command fails and leaves the
- * guest running. Source: recording `qm-reboot`.
+ * Builds the command that shuts a guest down and starts it again, which applies a VM's pending config changes. On a timeout, the command
+ * fails and leaves the guest running. Source: recorded output of `qm reboot`.
  */
 export function guestRestartArgv({ kind, vmid }: Guest, timeoutS: number): Argv {
   return kind === 'qemu'
@@ -124,12 +124,18 @@ const failurePatterns: readonly (readonly [refusal: GuestCommandFailureKind, sha
   ['still-up', /container did not stop/],
 ];
 
-/** @param log The log of the unit in which `qm` or `pct` ran. */
+/**
+ * Determines why a `qm` or `pct` command failed.
+ *
+ * @param log The log of the systemd unit in which the command ran.
+ */
 export function classifyGuestCommandFailure(log: string): GuestCommandFailureKind {
   return failurePatterns.find(([, pattern]) => pattern.test(log))?.[0] ?? 'other';
 }
 
-/** @param log The log of a failed `qm` or `pct` command. */
+/**
+ * Returns whether the log of a failed `qm` or `pct` command shows that the guest was left unchanged, because of missing quorum or a lock.
+ */
 export function didCommandFailBeforeTouchingGuest(log: string): boolean {
   return /cluster not ready - no quorum|can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked/.test(log);
 }

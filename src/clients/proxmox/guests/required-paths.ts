@@ -1,6 +1,6 @@
 /**
- * Lists the files, devices and folders that must exist on a node for a guest to start there. The rules follow the programs that need them:
- * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and lxc.
+ * Lists the files, devices and folders that must exist on a node for a guest to start there. The rules are derived from the source of
+ * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and LXC.
  */
 import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
 import { getPropertyStringDefaultValue, getPropertyStringValue } from './property-string.ts';
@@ -47,8 +47,8 @@ function findPathsInQemuArgs(args: string): readonly string[] {
 }
 
 /**
- * lxc runs these hooks on the host when a container starts. The `start` hook runs inside the container, and the remaining hooks run when it
- * stops.
+ * Matches the LXC hooks that run on the host when a container starts. The `start` hook is excluded because it runs inside the container,
+ * and the other hooks because they run when the container stops.
  */
 const startHook = /^lxc\.hook\.(pre-start|pre-mount|mount|autodev|start-host)$/;
 const readByLxc = /^lxc\.(include|seccomp\.profile|mount\.fstab|seccomp|mount)$/;
@@ -65,8 +65,8 @@ function listContainerPaths(key: string, value: string): readonly RequiredHostPa
 }
 
 /**
- * The entry has fstab format: source, mount point, type and options. A source that does not start with exactly one slash is a network share
- * or a virtual file system.
+ * Returns the host path that an `lxc.mount.entry` line needs. The entry has fstab format: source, mount point, type and options. A source
+ * that does not start with exactly one slash is a network share or a virtual file system, and not a host path.
  */
 function parseMountEntry(key: string, value: string): readonly RequiredHostPath[] {
   const [source = '', , , options = ''] = value.trim().split(/\s+/);
