@@ -78,7 +78,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     ),
     createVerdict(
       'the sandboxed root process sets and ends a hold',
-      findMismatch(holds, /^The timer starts no runs .*; The hold on the cluster was released/),
+      findMismatch(holds, /^The cluster is on hold: no scheduled run will start .*; The hold on the cluster was released/),
     ),
     createVerdict('an account with one node sees only that node, and cannot start', [
       ...findMismatch(partialPlan, /<b>pve1<\/b>/),

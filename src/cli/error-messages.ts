@@ -30,7 +30,7 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       what: `the configuration has ${pluralize(error.problems.length, 'problem')}; nothing was changed`,
       seen: '',
-      next: `correct the file, then: proxroll ${formatConfigOption(error.problems)}config check`,
+      next: `correct the file, then check it with: proxroll ${formatConfigOption(error.problems)}config check`,
       exit: Exit.usage,
     };
   if (error instanceof PauseError) return { ...error.reason, what: `${error.reason.what} [${error.code}]`, exit: Exit.paused };
@@ -56,7 +56,7 @@ export function explainError(error: unknown): ErrorExplanation {
       next: [
         ...(error.before?.loans ?? []).map(
           (loan) =>
-            `${describeTemporaryChange(loan)}, according to the readable part of the journal; if this change is still in place, undo it with: ${formatRevertCommand(loan)}`,
+            `${describeTemporaryChange(loan)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(loan)}`,
         ),
         `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
       ].join('; '),
@@ -64,7 +64,7 @@ export function explainError(error: unknown): ErrorExplanation {
     };
   if (error instanceof DiskFullError)
     return {
-      what: 'the disk with /var/lib/proxroll is full',
+      what: 'the disk that holds /var/lib/proxroll is full',
       seen: error.message,
       next: `free space there, then: ${error instanceof DiskFullAtStartError ? 'try again; no run was started' : 'proxroll resume'}`,
       exit: Exit.paused,
@@ -100,18 +100,28 @@ function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
   const { code, path, message } = error as NodeJS.ErrnoException;
   const file = path ?? 'a file';
   if (code === 'EACCES' || code === 'EPERM')
-    return { what: `this user has no permission to access ${file}`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
+    return { what: `you do not have permission to access ${file}`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
   if (code === 'ENOSPC' || code === 'EDQUOT')
-    return { what: `the disk with ${file} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
+    return {
+      what: `the disk that holds ${file} is full`,
+      seen: message,
+      next: 'free up space on that disk, then try again',
+      exit: Exit.paused,
+    };
   if (code === 'EROFS')
     return {
       what: `${file} is on a read-only file system`,
       seen: message,
-      next: 'find out why (dmesg), then try again',
+      next: 'check dmesg for disk errors, then try again',
       exit: Exit.paused,
     };
   if (path !== undefined && code !== undefined && (code !== 'ENOENT' || !path.startsWith('/var/lib/proxroll/')))
-    return { what: `${path} cannot be accessed`, seen: message, next: 'find out why (ls -ld, dmesg), then try again', exit: Exit.usage };
+    return {
+      what: `${path} cannot be accessed`,
+      seen: message,
+      next: 'check the path with ls -ld and look for disk errors in dmesg, then try again',
+      exit: Exit.usage,
+    };
   return undefined;
 }
 

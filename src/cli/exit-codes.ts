@@ -15,13 +15,13 @@ export type ExitCode = (typeof Exit)[keyof typeof Exit];
 
 export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCodeExplanation>> = {
   ok: {
-    means: 'Done, or there was nothing to do.',
+    means: 'The command succeeded, or there was nothing to do.',
     fix: '',
     more: 'You also get this code when you stop watching with Ctrl-C, or when the node that runs proxroll reboots. The run continues in both cases.',
   },
   bug: {
     means: 'proxroll hit an internal error, or its process died during a run (killed, out of memory).',
-    fix: '`journalctl -u proxroll` says why; `proxroll resume` continues the run. Please report the bug, and include the output of the command with `--debug`.',
+    fix: 'Find the cause with `journalctl -u proxroll`, then continue the run with `proxroll resume`. Please report the bug, and include the output of the command with `--debug`.',
   },
   usage: {
     means: 'The command line or the configuration is wrong, this is not a Proxmox VE node, or you are not root. Nothing was changed.',
@@ -34,16 +34,16 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   },
   paused: {
     means: 'A run is paused, waiting for you or for its next maintenance window. No other run starts until it ends.',
-    fix: '`proxroll status` says why and what to do.',
+    fix: '`proxroll status` shows why the run is paused and what to do.',
     more: '`status` also exits with this code if the run was interrupted, and `cancel` if a temporary change could not be undone.',
   },
   busy: {
     means: 'Another run is in progress, on this node or another one. Nothing was changed.',
-    fix: 'Wait for it to end. To watch it, run `proxroll status --follow` on the node named in the message.',
+    fix: 'Wait for the other run to end. To watch it, run `proxroll status --follow` on the node named in the message.',
   },
   incomplete: {
     means:
       'The run finished, but a guest, machine, network device or certificate failed, or something that the run changed was not responding at the end.',
-    fix: '`proxroll status` names it with the reason. The next run tries it again.',
+    fix: '`proxroll status` shows what failed and why. The next run will try again.',
   },
 };

@@ -59,7 +59,7 @@ export function buildCliProgram(session: CliSession): Command {
     .option('-d, --debug', 'log every command, its duration and its exit code')
     .version(version, '--version', 'print the version')
     .helpOption('-h, --help', 'show this help')
-    .helpCommand('help [command]', 'show the help of a command')
+    .helpCommand('help [command]', 'show help for a command')
     .configureOutput({
       writeOut: (text) => out.write(text),
       writeErr: (text) => err.write(text),

@@ -64,7 +64,7 @@ function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): stri
     case 'held':
       return formatHoldStatus(outcome.hold);
     case 'wait-cancelled':
-      return 'Nothing was started: the wait was cancelled.';
+      return 'Nothing was started: the scheduled run was cancelled while it was waiting to start.';
     case 'dry-run':
       return `${formatPlanWithFindings(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed, so more updates may be pending.`;
     default:

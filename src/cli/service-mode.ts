@@ -34,7 +34,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
     },
     onReport: (written) =>
       written.kind === 'written'
-        ? write('info', `report written: /var/lib/proxroll/${written.path}; as text: proxroll report`)
+        ? write('info', `report written: /var/lib/proxroll/${written.path}; view it as text with: proxroll report`)
         : write('warning', `the report could not be written (${written.why}); generate it again with: proxroll report`),
   });
   const finalMessage = buildFinalLogMessage(outcome);
@@ -57,7 +57,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
  */
 function formatExitCodeNote(exit: ExitCode): string {
   const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
-  return `exit code ${exit} means "${codeName}"; ignore the name that systemd gives it`;
+  return `exit code ${exit} means "${codeName}"; the label that systemd shows for this code does not apply`;
 }
 
 function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: RunLogLevel; readonly text: string } {
@@ -85,11 +85,11 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
       const { run, paused } = outcome.state;
       return {
         level: 'err',
-        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.what ?? 'no reason is known'}); continue: proxroll resume; or cancel it: proxroll cancel`,
+        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.what ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,
       };
     }
     case 'wait-cancelled':
-      return { level: 'warning', text: 'nothing was started: the wait was cancelled' };
+      return { level: 'warning', text: 'nothing was started: the scheduled run was cancelled while it was waiting to start' };
     case 'dry-run':
       return { level: 'info', text: `dry run, steps not executed: ${outcome.refused}` };
     default:

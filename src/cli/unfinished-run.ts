@@ -58,7 +58,7 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     const what = `the journal of run ${error.run} cannot be read`;
-    const next = 'see which temporary changes are left, and what to do: proxroll status';
+    const next = 'to see which temporary changes remain and how to undo them, run: proxroll status';
     return { finding: { ...lockFindingFields, severity: 'unknown', what, seen: error.detail, next }, exit: Exit.blocked };
   }
   if (state === undefined) return undefined;
@@ -67,7 +67,7 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   };
   if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
-  const { what = 'no reason is known', next = resumeOrCancelHint } = state.paused ?? {};
+  const { what = 'reason unknown', next = resumeOrCancelHint } = state.paused ?? {};
   const cancelHint = mentionsCancelCommand(next) ? '' : ', or cancel it: proxroll cancel';
   return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
 }

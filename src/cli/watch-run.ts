@@ -65,7 +65,7 @@ function printFollowResult(session: CliSession, followed: FollowRunResult, last:
       return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
     case 'idle':
       if (json) session.printJson({ phase: 'none' });
-      session.printNotice('No run is in progress. Show the last one: proxroll status');
+      session.printNotice('No run is in progress. Show the last run with: proxroll status');
       return Exit.ok;
     case 'interrupted':
       if (json) session.printJson(last === undefined ? { phase: 'none' } : buildRunStatusJson(last));
@@ -86,7 +86,7 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
   else if (!isRebootingLocally) session.print(`\n${formatRunStatus(state, state.lastAtMs, session.textOptions())}`);
   if (state.phase === 'paused' || (state.phase === 'abandoned' && state.loans.length > 0)) return Exit.paused;
   if (state.refused !== undefined) {
-    session.printNotice(`proxroll: the run was refused: ${state.refused}; what to do: proxroll status`);
+    session.printNotice(`proxroll: the run was refused: ${state.refused}; for the next steps, run: proxroll status`);
     return Exit.blocked;
   }
   if (state.phase !== 'running') return getFinishedRunExitCode(state);
@@ -94,6 +94,8 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
     session.printNotice(`\n${formatLocalRebootNotice(state)}`);
     return Exit.ok;
   }
-  session.printNotice('proxroll: the service exited during the run; see why: journalctl -u proxroll; then continue: proxroll resume');
+  session.printNotice(
+    'proxroll: the service exited during the run; find the cause with journalctl -u proxroll, then continue with proxroll resume',
+  );
   return Exit.bug;
 }

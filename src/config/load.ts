@@ -37,7 +37,7 @@ export async function loadConfigFile(explicitFile: string | undefined, readText:
   return parseConfigText(text, file);
 }
 
-const tooLargeMessage = 'is larger than 1 MiB: is it the right file?';
+const tooLargeMessage = 'is larger than 1 MiB, which is too large for a configuration file; check the path';
 
 function describeReadError(code: string | undefined, message: string): string {
   if (code === 'ENOENT') return 'does not exist';
@@ -101,7 +101,7 @@ function sortAndLimitProblems(problems: readonly YamlProblem[], file: string): r
   const [next] = sorted.slice(maxListedProblems);
   return [
     ...sorted.slice(0, maxListedProblems).map((problem) => ({ file, ...problem, what: truncateMessage(problem.what) })),
-    ...(next === undefined ? [] : [{ file, ...next, what: 'further problems from this line on are not listed' }]),
+    ...(next === undefined ? [] : [{ file, ...next, what: 'there are more problems from this line onwards, which are not listed' }]),
   ];
 }
 

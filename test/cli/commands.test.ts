@@ -299,7 +299,7 @@ test('a report that is to be a file must not end well where there is no run to r
     ['report', '--html'],
   ]) {
     const { exit, out, err } = await runFakeCli(argv, { actions: stored(undefined), environment: { writeText } });
-    assert.match(err, /^proxroll: there has been no run on this node yet, so there is nothing to write\n/);
+    assert.match(err, /^proxroll: there has been no run on this node yet, so there is no report to write\n/);
     assert.deepEqual([exit, out, written], [2, '', []]);
   }
   assert.equal((await runFakeCli(['report', '--json', '-o', 'x'], { actions: stored(undefined), environment: { writeText } })).exit, 0);
@@ -308,7 +308,10 @@ test('a report that is to be a file must not end well where there is no run to r
 
 test('run must not start anything when nobody can be asked', async () => {
   const { exit, err, out, asked } = await runFakeCli(['run'], { interactive: false });
-  assert.match(err, /^proxroll: not started: there is no terminal to confirm on\n {4}next: start it without asking: proxroll run --yes/);
+  assert.match(
+    err,
+    /^proxroll: not started: confirmation requires an interactive terminal\n {4}next: to start the run without confirmation, use proxroll run --yes/,
+  );
   assert.deepEqual({ exit, out, asked }, { exit: 2, out: '', asked: [] });
 });
 
@@ -440,7 +443,7 @@ test('a pause that somebody ordered must be no failure of the service, and of an
   assert.deepEqual([ordered.exit, /exit code/.test(ordered.out)], [0, false]);
   assert.equal(told.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
   const other = await ends(paused);
-  assert.match(other.out, /\n<6>exit code 4 means "paused"; ignore the name that systemd gives it\n$/);
+  assert.match(other.out, /\n<6>exit code 4 means "paused"; the label that systemd shows for this code does not apply\n$/);
   assert.equal(other.exit, 4);
 });
 
@@ -673,7 +676,7 @@ test('config check must print every problem and exit 2', async () => {
 });
 
 test('config check must say that a configuration is valid', async () => {
-  const out = 'The configuration is valid. Every setting has its default.\n';
+  const out = 'The configuration is valid. All settings have their default values.\n';
   assert.deepEqual(await runFakeCli(['config', 'check']), { exit: 0, out, err: '', asked: [] });
 });
 
@@ -708,7 +711,7 @@ test('config show must print the values in force', async () => {
 test('config sudoers must print one rule for the user of the configuration and say that it is as good as root, and none for root', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ ssh_user: 'patcher' }) });
   const { out } = await runFakeCli(['config', 'sudoers'], { environment: { readConfig } });
-  assert.match(out, /^# This makes patcher as good as root on this node.*\n(#.*\n)*patcher ALL=\(root\) NOPASSWD: ALL\n$/);
+  assert.match(out, /^# This makes patcher equivalent to root on this node.*\n(#.*\n)*patcher ALL=\(root\) NOPASSWD: ALL\n$/);
   const { exit, err } = await runFakeCli(['config', 'sudoers']);
   assert.equal(exit, 2);
   assert.match(err, /^proxroll: ssh_user is root, and root needs no sudo\n {4}next: /);

@@ -55,7 +55,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
       'proxroll: the configuration has 2 problems; nothing was changed',
       '  /c.yaml:2:1: unknown key foo',
       '  /c.yaml:3:8: drain must be one of auto, always',
-      '    next: correct the file, then: proxroll -c /c.yaml config check',
+      '    next: correct the file, then check it with: proxroll -c /c.yaml config check',
     ],
   ],
   [
@@ -102,7 +102,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     new DiskFullError('journal.jsonl could not be written'),
     4,
     [
-      'proxroll: the disk with /var/lib/proxroll is full',
+      'proxroll: the disk that holds /var/lib/proxroll is full',
       '    seen: journal.jsonl could not be written',
       '    next: free space there, then: proxroll resume',
     ],
@@ -120,7 +120,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     Object.assign(new Error('EACCES: permission denied, open'), { code: 'EACCES', path: '/var/lib/proxroll/runs' }),
     2,
     [
-      'proxroll: this user has no permission to access /var/lib/proxroll/runs',
+      'proxroll: you do not have permission to access /var/lib/proxroll/runs',
       '    seen: EACCES: permission denied, open',
       '    next: run proxroll as root',
     ],
@@ -131,7 +131,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     [
       'proxroll: /var/lib/proxroll/control cannot be accessed',
       '    seen: EISDIR: illegal operation on a directory, read',
-      '    next: find out why (ls -ld, dmesg), then try again',
+      '    next: check the path with ls -ld and look for disk errors in dmesg, then try again',
     ],
   ],
 ];

@@ -22,25 +22,28 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help           show this help
 
     Patch the cluster:
-      check             check whether a run can start, and list what prevents it
+      check             check whether a run can start, and list any problems that
+                        prevent it
       plan              show what a run would do, what it would skip, and why
-      run               show the plan, ask, then start the run and watch it
-      approve [digest]  approve a plan for the timer to run
+      run               show the plan, ask for confirmation, then start the run and
+                        show its progress
+      approve [digest]  approve a plan for the next scheduled run
       why-not [on]      explain why a node or guest is skipped, and how to fix it
-      explain [code]    explain the code of a finding or pause, and how to fix it
+      explain [code]    explain a check, pause or exit code, and how to fix the
+                        problem
 
     During a run:
       status            show the current run, or the result of the last one
       pause             pause the run after the current step
       resume            continue a paused or interrupted run, and watch it
       cancel            end the active or paused run, and undo its temporary changes
-      loans             list the temporary changes of a run, and how to undo them by
-                        hand
+      loans             list the temporary changes that a run has made, and how to
+                        undo them manually
 
     After a run:
       report [run]      show what a run did on each machine (default: the latest
                         run)
-      history [run]     list past runs, show or compare them
+      history [run]     list, show or compare past runs
       bundle <run>      archive a run for a bug report, with names, addresses and
                         secrets removed
 
@@ -77,16 +80,16 @@ const helps: readonly [argv: string, text: string][] = [
     `
     Usage: proxroll run [options]
 
-    show the plan, ask, then start the run and watch it
+    show the plan, ask for confirmation, then start the run and show its progress
 
     Options:
-      --dry-run        go through a run without changing anything
+      --dry-run        show the steps of a run without changing anything
       --node <name>    limit the run to this node; can be repeated
       --stage <name>   limit the run to this stage: pve, guests, machines, unifi,
                        certificates or exporters; can be repeated
       --plan <digest>  run this plan without asking; abort if the plan has changed
-      --reboot-only    install nothing, reboot every node once
-      --renew          renew every certificate, due or not
+      --reboot-only    reboot every node once without installing updates
+      --renew          renew every certificate, even if it is not due for renewal
       -y, --yes        do not ask for confirmation
       --json           print the outcome as JSON; needs --yes or --dry-run
       -h, --help       show this help
@@ -106,16 +109,17 @@ const helps: readonly [argv: string, text: string][] = [
                                        can be repeated
       --reboot-only                    plan a run that installs nothing and only
                                        reboots
-      --renew                          plan a run that renews every certificate, due
-                                       or not
-      --changes                        list every package with its versions, and its
-                                       changelog where apt can fetch it
+      --renew                          plan a run that renews every certificate,
+                                       even if it is not due for renewal
+      --changes                        list every package with its old and new
+                                       version, and its changelog if available
       --json                           print the findings and the plan as JSON
       -h, --help                       show this help
 
     Commands:
-      diff [options] <first> <second>  compare two plans; each is the digest of a
-                                       plan, a file written by plan --json, or now
+      diff [options] <first> <second>  compare two plans, each given as a digest, a
+                                       file written by plan --json, or "now" for the
+                                       current plan
     `,
   ],
   [
@@ -147,7 +151,7 @@ const helps: readonly [argv: string, text: string][] = [
       show [options]   show the settings that you changed, with their defaults
       sudoers          print the sudoers file that gives ssh_user full root access;
                        install it as /etc/sudoers.d/proxroll on every node
-      help [command]   show the help of a command
+      help [command]   show help for a command
     `,
   ],
 ];

@@ -172,7 +172,7 @@ test('shows a waiting start in status, refuses a second start, and lets cancel e
   assert.equal((await readStatus(service)).lastStart?.state, 'waiting');
   const second = await service.calls(['run', '--yes', '--node', 'pve3']);
   assert.equal(second.exit, 5);
-  assert.match(oneLine(second.err), /the timer has already started proxroll, which is waiting.*proxroll cancel/);
+  assert.match(oneLine(second.err), /a scheduled run is already waiting.*proxroll cancel/);
   await service.calls(['cancel', '--no-follow']);
   assert.equal(await service.ends(), 0);
   assert.ok(service.clock.elapsed() < 6 * minuteMs);

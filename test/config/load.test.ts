@@ -219,7 +219,11 @@ machines:
   ],
   ['a tab as indent', 'limits:\n\tboot_free_mib: 1\n', ['/c.yaml:2:1: YAML cannot be indented with tabs: use spaces']],
   ['more nesting than anybody writes', `guests: ${'['.repeat(5000)}\n`, ['/c.yaml:1:107: the YAML is nested too deeply here']],
-  ['a file that is none of ours', `a: ${'x'.repeat(1024 * 1024)}`, ['/c.yaml is larger than 1 MiB: is it the right file?']],
+  [
+    'a file that is none of ours',
+    `a: ${'x'.repeat(1024 * 1024)}`,
+    ['/c.yaml is larger than 1 MiB, which is too large for a configuration file; check the path'],
+  ],
   [
     'a key without an end',
     `guests: { by_vmid: { ${'1'.repeat(5000)}: migrate } }\n`,

@@ -226,7 +226,7 @@ test('where nobody is named, root must get a mail by the sendmail of the node be
 test('a program that does not tell its secret must be named with its own reason', async () => {
   const reasons: readonly [command: string, reason: RegExp][] = [
     ['[cat, /nonexistent/token]', /^cat failed: .*No such file or directory$/],
-    ['[no-such-program-here]', /^no-such-program-here failed: there is no such program$/],
+    ['[no-such-program-here]', /^no-such-program-here failed: the program was not found$/],
     ['["true"]', /^the output of true is empty$/],
   ];
   for (const [command, reason] of reasons) {

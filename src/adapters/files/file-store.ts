@@ -75,7 +75,7 @@ export function createFileStore(folder: string, onLockLost: (name: string) => vo
 function resolveInside(folder: string, path: string): string {
   const names = path.split('/');
   if (path.includes('\0') || names.some((name) => name === '' || name === '.' || name === '..'))
-    throw new TypeError(`not a path below the state folder: ${JSON.stringify(path)}`);
+    throw new TypeError(`the path is not inside the state folder: ${JSON.stringify(path)}`);
   return join(folder, ...names);
 }
 
@@ -146,7 +146,7 @@ async function cleanUpAndRethrow(error: unknown, undo: () => Promise<void>): Pro
     await undo();
   } catch (cleanupError) {
     throw Object.assign(
-      new AggregateError([error, cleanupError], `${String(error)}; cleaning up after that failed too: ${String(cleanupError)}`),
+      new AggregateError([error, cleanupError], `${String(error)}; the cleanup afterwards also failed: ${String(cleanupError)}`),
       {
         code: (error as NodeJS.ErrnoException).code,
       },

@@ -87,6 +87,6 @@ function describeFailure(
   if (timedOut) return ['timeout', `no answer within ${formatDuration(timeoutMs)}`];
   if (isMaxBuffer) return ['too-much-output', `printed more than ${formatBytes(DEFAULT_MAX_OUTPUT_BYTES)}`];
   if (signal !== undefined) return ['killed', `killed by ${signal}`];
-  if (code === 'ENOENT') return ['not-found', 'there is no such program'];
+  if (code === 'ENOENT') return ['not-found', 'the program was not found'];
   return ['not-started', `could not be started (${code ?? 'unknown error'})`];
 }

@@ -148,7 +148,7 @@ export function createGuestShell(
       case 'goes-on':
         throw markHung(host, request, `no answer within ${formatDuration(deadlineMs)}; the command will be killed inside the VM`);
       case 'forgotten':
-        throw createError(host, request, 'no-answer', 'the guest agent lost track of the command');
+        throw createError(host, request, 'no-answer', 'the guest agent no longer has the result of the command');
       case 'cut':
         throw createError(host, request, 'no-answer', "the output exceeded the guest agent's limit");
       case 'refused':
@@ -162,7 +162,12 @@ export function createGuestShell(
     const through = getGuestRoute(host);
     const hungSince = hungAt.get(through.vmid);
     if (request.effect === 'reads' && hungSince !== undefined && clock.elapsed() - hungSince < hungGuestBackoffMs)
-      throw createError(host, request, 'no-answer', 'not tried again, because the guest timed out less than a minute ago');
+      throw createError(
+        host,
+        request,
+        'no-answer',
+        'the command was skipped, because another command in this guest timed out less than a minute ago',
+      );
     const guestArgv: Argv = ['env', '-i', '/bin/sh', '-c', request.script];
     try {
       const result = await (through.kind === 'lxc' ? runInContainer : runInVm)(host, through, guestArgv, request);
@@ -223,7 +228,9 @@ function createNotStartedError(host: Host, argv: Argv, { stdout, stderr }: Comma
   const [why, output] = [toSingleLine(stderr, maxQuoteLength), toSingleLine(stdout, maxQuoteLength)];
   const detail =
     why ||
-    (output === '' ? 'the command did not start, and there was no error message' : `unexpected output instead of a shell: ${output}`);
+    (output === ''
+      ? 'the command did not start, and there was no error message'
+      : `the shell did not start in the guest; the output was: ${output}`);
   return new ShellError('unreachable', host.name, argv, detail);
 }
 

@@ -170,7 +170,7 @@ export function formatOutputLimitError({ maxOutputBytes = DEFAULT_MAX_OUTPUT_BYT
  */
 export function assertReadOnlyCommands(commands: readonly ShellCommand[]): void {
   for (const { argv, effect, stdin } of commands) {
-    if (effect !== 'reads') throw new TypeError(`\`${argv.join(' ')}\` changes something and cannot be part of a batch`);
+    if (effect !== 'reads') throw new TypeError(`\`${argv.join(' ')}\` is not read-only, so it cannot run in a batch`);
     if (stdin !== undefined) throw new TypeError(`\`${argv.join(' ')}\` wants stdin and cannot be part of a batch`);
   }
 }

@@ -120,7 +120,7 @@ export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): 
       getSshKeyFingerprint(presentedKey) === reportedFingerprint.replace(/=$/, '')
     )
       return undefined;
-    return `its host key ${getSshKeyFingerprint(presentedKey)} differs from the one that its controller reports; ${advice.hostKey(node)}`;
+    return `its host key ${getSshKeyFingerprint(presentedKey)} differs from the host key that its UniFi controller reports; ${advice.hostKey(node)}`;
   }
   const expected = trusted.map(({ type, blob }) => `${type} ${getSshKeyFingerprint(blob)}`).join(', ');
   return (

@@ -207,7 +207,7 @@ function toConnectError(target: SshTarget, phase: Phase, hostKeyProblem: string 
     const types = known.trusted.map(({ type }) => type).join(', ');
     return new SshConnectError(
       'host-key',
-      `it offers no host key of a known type (${known.files.join(', ')} lists ${types})`,
+      `none of the host key types that the server offers is in known_hosts (${known.files.join(', ')} lists ${types})`,
       errorOptions,
     );
   }

@@ -115,7 +115,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         await deleteUnusedRunRequest(store, warn);
         // The saved user name is cleared, so that the next start of the service is not attributed to this user.
         await saveRequestingUser(store, undefined).catch((failure: unknown) =>
-          warn(`cannot clear the saved user name: ${String(failure)}`),
+          warn(`cannot clear the record of which user requested the run: ${String(failure)}`),
         );
         throw error;
       }
@@ -178,9 +178,9 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     const start = await readLastStartAttempt(store);
     if (start?.state !== 'waiting' || !(await isServiceActive())) return;
     throw new CommandRefusedError(
-      'nothing was started: the timer has already started proxroll, which is waiting for a blocker to clear',
+      'nothing was started: a scheduled run is already waiting for failed checks to pass',
       start.findings.map(({ what }) => what).join('; '),
-      'let it continue and watch it: proxroll status --follow; or end the wait: proxroll cancel',
+      'to watch the scheduled run: proxroll status --follow; to cancel it: proxroll cancel',
       Exit.busy,
     );
   }
@@ -195,7 +195,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await startProxrollService(localShell);
     } catch (error) {
       if (error instanceof CommandFailedError)
-        throw new CommandRefusedError('systemd did not start proxroll.service', error.message, 'see why: systemctl status proxroll');
+        throw new CommandRefusedError(
+          'systemd did not start proxroll.service',
+          error.message,
+          'find the cause with: systemctl status proxroll',
+        );
       throw error;
     }
   }

@@ -125,7 +125,7 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
     throw new CommandRefusedError(
       `proxroll was upgraded to ${writerVersion} during the run, and the run continues with that version`,
       '',
-      'watch it again: proxroll status --follow',
+      'keep watching the run with: proxroll status --follow',
       Exit.ok,
     );
   }

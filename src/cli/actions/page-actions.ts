@@ -29,7 +29,7 @@ export async function handlePageActionRequest(
   login: WebUiProcessHooks['login'],
 ): Promise<WebUiActionResult> {
   const request = parseWebUiActionRequest(line);
-  if (request === undefined) return { refused: 'the request is not a valid page action', next: 'reload the page' };
+  if (request === undefined) return { refused: 'the web UI sent an invalid request', next: 'reload the page' };
   return performPageActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
@@ -64,7 +64,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'hold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).hold(undefined, { reason: '' });
-      return { said: 'The timer starts no runs until the hold is released' };
+      return { said: 'The cluster is on hold: no scheduled run will start until you release the hold' };
     case 'unhold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).unhold(undefined);
@@ -102,7 +102,7 @@ async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
 async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
-  if (response === 'told') return { said: 'The run pauses once the current node is finished' };
+  if (response === 'told') return { said: 'The run will pause once the current node is finished' };
   if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for it to end');
   throw new CommandRefusedError('the run is not active: it is paused or was interrupted', '', 'resume or cancel it');
 }
@@ -123,7 +123,7 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAct
     throw new CommandRefusedError(
       'the run has paused again since you loaded the page',
       state.paused?.what ?? '',
-      'read the new reason before you resume it',
+      'read why the run paused this time before you resume it',
     );
   await actions.startService({ nodes: [] });
   return { said: ['The run continues', ...listProblemsAcceptedByResume(state)].join('. ') };
@@ -160,10 +160,12 @@ async function approve(session: CliSession, plan: string): Promise<WebUiActionRe
   await approveSavedPlan(actions, plan);
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
   if (timer === 'any-plan')
-    return { said: 'The plan is approved, but the timer does not require an approval: see the timer setting in the configuration' };
+    return {
+      said: 'The plan is approved, but scheduled runs start without approval anyway; to require approval, set timer: approved-plans in the configuration',
+    };
   if (next === undefined)
     return { said: 'The plan is approved, but the timer is off; turn it on with: systemctl enable --now proxroll.timer' };
-  return { said: `The plan is approved, and the timer runs it at ${formatDateTime(next.startsMs)}` };
+  return { said: `The plan is approved, and the timer will run it at ${formatDateTime(next.startsMs)}` };
 }
 
 /**
@@ -175,7 +177,7 @@ async function assertNoManualHold(session: CliSession): Promise<void> {
   const files = await (await session.connectForRecords()).readHoldFiles(undefined);
   const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
   if (manualHold === undefined) return;
-  const what = 'the cluster has a hand-written hold, which was left unchanged';
+  const what = "the cluster's hold file was created manually, so it was not changed";
   throw new CommandRefusedError(
     what,
     toSingleLine(formatHoldSummary(manualHold.text)),

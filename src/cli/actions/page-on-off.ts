@@ -38,7 +38,7 @@ export async function turnPageOn(localShell: HostShell, http: Http, configuredUr
     if (!(error instanceof CommandFailedError)) throw error;
     await disableWebUi(localShell);
     throw new CommandRefusedError(
-      'the page was not turned on',
+      'the web UI could not be enabled',
       error.message,
       `check whether another program uses port ${webUiPort}: ss -ltnp; ${next}`,
     );
@@ -46,7 +46,7 @@ export async function turnPageOn(localShell: HostShell, http: Http, configuredUr
   const failure = await probePage(http, `https://127.0.0.1:${webUiPort}`);
   if (failure !== undefined) {
     await disableWebUi(localShell);
-    throw new CommandRefusedError('the page does not answer, so it was turned off again', failure, next);
+    throw new CommandRefusedError('the web UI did not respond, so it was disabled again', failure, next);
   }
   const [facts, rule] = await Promise.all([readWebUiStatus(localShell, configuredUrl), suggestFirewallRule(localShell)]);
   return { ...facts, ...omitUndefined({ rule, silence: await probePage(http, facts.address) }) };

@@ -19,8 +19,8 @@ interface ApproveOptions {
 export function addApproveCommand(program: Command, session: CliSession): void {
   program
     .command('approve')
-    .description('approve a plan for the timer to run')
-    .argument('[digest]', 'the digest printed by proxroll plan; if omitted, show the current plan and ask')
+    .description('approve a plan for the next scheduled run')
+    .argument('[digest]', 'the digest printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
     .option('--withdraw', 'withdraw the current approval')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the approval as JSON')
@@ -70,7 +70,7 @@ export async function connectIgnoringMaintenanceWindows(session: CliSession): Pr
 async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<string | undefined> {
   if (!yes && !session.environment.interactive)
     throw new CommandRefusedError(
-      'nothing was approved: there is no terminal to confirm on',
+      'nothing was approved: confirmation requires an interactive terminal',
       '',
       'pass the digest (proxroll approve DIGEST), or add --yes',
     );

@@ -8,7 +8,7 @@ export function addBundleCommand(program: Command, session: CliSession): void {
   program
     .command('bundle')
     .description('archive a run for a bug report, with names, addresses and secrets removed')
-    .argument('<run>', 'a run id, its prefix or suffix, or latest')
+    .argument('<run>', 'a run id, the start or end of one, or "latest"')
     .option('-o, --output <file>', 'write the archive to this file (default: ./proxroll-RUN.tar.gz)')
     .action(async (name: string, { output }: { output?: string }) => {
       const { gzipSync } = await import('node:zlib');

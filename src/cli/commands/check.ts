@@ -9,7 +9,7 @@ import { findBlockingRun } from '../unfinished-run.ts';
 export function addCheckCommand(program: Command, session: CliSession): void {
   program
     .command('check')
-    .description('check whether a run can start, and list what prevents it')
+    .description('check whether a run can start, and list any problems that prevent it')
     .option('--json', 'print the findings as JSON')
     .action(async ({ json }: { json?: true }) => {
       const actions = await session.connect();

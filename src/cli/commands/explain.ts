@@ -11,7 +11,7 @@ import type { CliSession } from '../session.ts';
 export function addExplainCommand(program: Command, session: CliSession): void {
   program
     .command('explain')
-    .description('explain the code of a finding or pause, and how to fix it')
+    .description('explain a check, pause or exit code, and how to fix the problem')
     .argument('[code]', 'a code such as root-space, reboot.deadline or 4; if omitted, list all codes')
     .action((code: string | undefined) => {
       const all = getExplanationsByCode();

@@ -9,8 +9,8 @@ import { formatFullRunLog } from '../../logging/run-log.ts';
 export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
     .command('history')
-    .description('list past runs, show or compare them')
-    .argument('[run]', 'the run to show: its id, a prefix or suffix of it, or latest')
+    .description('list, show or compare past runs')
+    .argument('[run]', 'the run to show: its id, the start or end of its id, or "latest"')
     .option('--json', 'print the result as JSON')
     .action(async (run: string | undefined, { json }: { json?: true }) => {
       if (run !== undefined) {
@@ -24,13 +24,13 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
   history
     .command('show')
     .description('show every event in the journal of a run')
-    .argument('<run>', 'a run id, its prefix or suffix, or latest')
+    .argument('<run>', 'a run id, the start or end of one, or "latest"')
     .option('--json', 'print the result as JSON')
     .action((run: string, _options: { json?: true }, command: Command) => showRun(session, run, hasJsonOption(command)));
   history
     .command('diff')
-    .description('show what two runs did differently: nodes, versions, times')
-    .argument('<run>', 'the first run: its id, a prefix or suffix of it, or latest')
+    .description('compare the nodes, versions and durations of two runs')
+    .argument('<run>', 'the first run: its id, the start or end of its id, or "latest"')
     .argument('<other>', 'the run to compare it with')
     .option('--json', 'print the result as JSON')
     .action(async (run: string, other: string, _options: { json?: true }, command: Command) => {
@@ -41,7 +41,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     });
   history
     .command('node')
-    .description('show when a node was last patched, by which run, with the versions before and after')
+    .description('show when and by which run a node was last patched, and its versions before and after')
     .argument('<node>', "the node's short name")
     .option('--json', 'print the result as JSON')
     .action(async (node: string, _options: { json?: true }, command: Command) => {
@@ -59,7 +59,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     });
   history
     .command('verify')
-    .description('check every journal for damage')
+    .description('check the journals of all runs for corruption')
     .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       const json = hasJsonOption(command);

@@ -38,10 +38,10 @@ export function addHoldCommands(program: Command, session: CliSession): void {
     .command('hold')
     .description('exclude a node from runs until you release it')
     .argument('[node]', "the node's short name")
-    .option('--cluster', 'hold the whole cluster, so that the timer starts no runs')
-    .option('--reason <text>', 'the reason, which is shown with the hold and your name', '')
+    .option('--cluster', 'put the whole cluster on hold, so that no scheduled run starts')
+    .option('--reason <text>', 'the reason for the hold, which is shown together with your user name', '')
     .option('--until <time>', "when the hold expires: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
-    .option('--force', 'replace a hand-written hold file without asking')
+    .option('--force', 'replace a manually created hold file without asking')
     .option('--json', 'print the result as JSON')
     .action((node: string | undefined, options: HoldOptions) => hold(session, parseHoldTarget(node, options), options));
   program
@@ -49,7 +49,7 @@ export function addHoldCommands(program: Command, session: CliSession): void {
     .description('release a node that was put on hold')
     .argument('[node]', "the node's short name")
     .option('--cluster', 'release the hold on the whole cluster')
-    .option('--force', 'release a hand-written hold file without asking')
+    .option('--force', 'remove a manually created hold file without asking')
     .option('--json', 'print the result as JSON')
     .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
 }
@@ -135,7 +135,7 @@ async function confirmHoldChange(
     throw new CommandRefusedError(
       `${what}, which was left unchanged`,
       `${existing.path}: ${summarizeHoldFile(existing)}`,
-      'to override it, repeat the command with --force',
+      'to change the hold anyway, repeat the command with --force',
     );
   if (await session.confirm(`${what} (${existing.path}): ${summarizeHoldFile(existing)}\n${question}`)) return true;
   session.printNotice('The hold was left unchanged.');

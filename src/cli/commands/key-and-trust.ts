@@ -28,8 +28,8 @@ export function addKeyAndTrustCommands(program: Command, session: CliSession): v
   program
     .command('trust')
     .description("show a machine's ssh host key, or a controller's certificate, and trust it once you confirm")
-    .argument('<machine>', 'its name in the configuration, its VMID or its address')
-    .option('--fingerprint <text>', 'accept the key with this fingerprint without asking: SHA256:…')
+    .argument('<machine>', 'the name of the machine in the configuration, its VMID or its address')
+    .option('--fingerprint <text>', 'trust the key with this fingerprint (SHA256:…) without asking')
     .option('--json', 'print the result as JSON')
     .action(async (name: string, options: TrustOptions) => {
       const config = await session.config();
@@ -109,7 +109,7 @@ async function findControllerTarget(name: string, config: Config, keys: MachineT
       `check that it is running and that the port is right: UniFi OS Server uses 11443, and a self-hosted controller uses 8443 (machines.${controllerName}.port)`,
     );
   });
-  const compare = 'look at the SHA-256 fingerprint that your browser shows for this address';
+  const compare = 'compare it with the SHA-256 certificate fingerprint that your browser shows for this address';
   const certificate = { type: 'certificate', fingerprint: presented, compare, accept: () => keys.trustCertificate(address, presented) };
   return {
     id: controllerName,
@@ -148,7 +148,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
   const [machine] = found;
   if (machine === undefined)
     throw new CommandRefusedError(
-      `the configuration has no machine ${name} that is reached over ssh`,
+      `the configuration has no machine ${name} that uses ssh`,
       all.length === 0 ? '' : `known: ${all.map((candidate) => candidate.name).join(', ')}`,
       'add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }',
     );

@@ -6,7 +6,7 @@ import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 export function addLoansCommand(program: Command, session: CliSession): void {
   program
     .command('loans')
-    .description('list the temporary changes of a run, and how to undo them by hand')
+    .description('list the temporary changes that a run has made, and how to undo them manually')
     .option('--json', 'print the result as JSON')
     .action(async ({ json }: { json?: true }) => {
       const state = await findCurrentOrLatestRun(await session.connectForRecords());

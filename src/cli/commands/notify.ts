@@ -25,7 +25,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
   const notify = program.command('notify').description('test the notifications, or send the plan of the next run');
   notify
     .command('plan')
-    .description('send the plan of the next run, if proxroll.timer starts it within a day and it was not sent yet')
+    .description('send the plan of the next scheduled run, if that run starts within a day and has not been announced yet')
     .action(async () => {
       session.print(`${capitalizeSentence(await announceNextRun(session))}.`);
     });
@@ -48,7 +48,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
         throw new CommandRefusedError(
           `there is no receiver ${unknownNames.join(', ')}`,
           `configured receivers: ${known.join(', ')}`,
-          'name one of these, or omit the name to test all of them',
+          'name one of the configured receivers, or omit the name to test all of them',
         );
       const { environment } = session;
       const loaded = await environment.loadReceivers(config);
@@ -90,7 +90,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
   if (remainingMs > runAnnouncementLeadTimeMs) return `${start}; its plan will be sent a day before`;
-  if (isAnnounced) return `${start}; it has already been announced, or there was nothing to announce`;
+  if (isAnnounced) return `${start}; its plan has already been sent, or there was nothing to send`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions);

@@ -20,7 +20,7 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
   page
     .command('on')
-    .description('turn the page on for this node, and print its address')
+    .description('enable the web UI on this node, and print its address')
     .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       const { web_address: configuredUrl } = await session.config();
@@ -41,11 +41,11 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
   page
     .command('serve', { hidden: true })
-    .description('serve the page (used by proxroll-page.service)')
+    .description('serve the web UI (used by proxroll-page.service)')
     .action(() => session.environment.page.serve());
   page
     .command('act', { hidden: true })
-    .description('perform an action requested on the page (used by proxroll-page-act@.service)')
+    .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')
     .action(async () => {
       const { readLine, login } = session.environment.page;
       const answer = await handlePageActionRequest(session, await readLine(), login);
@@ -62,11 +62,11 @@ function formatPageOnMessage({ address, silence: failure, rule }: WebUiStatus, i
   const advice = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
   return [
     `The page is on: ${address}`,
-    'Open it with the same host name as Proxmox VE, so that your browser sends your login.',
+    'Use the same host name as for Proxmox VE, so that your Proxmox VE login also applies to this page.',
     ...(failure !== undefined
       ? [`This node cannot reach the page at that address (${failure}): ${advice}.`]
       : isGuessed
-        ? [`If the host name differs, ${advice}. Notification links use it too.`]
+        ? [`If the host name differs, ${advice}. Links in notifications also use that setting.`]
         : []),
     ...(rule === undefined
       ? []

@@ -19,14 +19,14 @@ export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
   addNodeAndStageOptions(plan)
     .option('--reboot-only', 'plan a run that installs nothing and only reboots')
-    .option('--renew', 'plan a run that renews every certificate, due or not')
-    .option('--changes', 'list every package with its versions, and its changelog where apt can fetch it')
+    .option('--renew', 'plan a run that renews every certificate, even if it is not due for renewal')
+    .option('--changes', 'list every package with its old and new version, and its changelog if available')
     .option('--json', 'print the findings and the plan as JSON')
     .action((options: PlanOptions) => showPlan(session, options));
   plan
     .command('diff')
-    .description('compare two plans; each is the digest of a plan, a file written by plan --json, or now')
-    .argument('<first>', 'the first plan: its digest, a file written by plan --json, or now')
+    .description('compare two plans, each given as a digest, a file written by plan --json, or "now" for the current plan')
+    .argument('<first>', 'the first plan: its digest, a file written by plan --json, or "now"')
     .argument('<second>', 'the plan to compare it with')
     .option('--json', 'print the result as JSON')
     .action((first: string, second: string, _options: { json?: true }, command: Command) =>

@@ -25,10 +25,10 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     .command('rehearse')
     .description('simulate a run on a copy of this cluster, optionally with failures; changes nothing')
     .option('--fail <words>', "inject a failure, such as 'pve2 never-returns'; can be repeated", collectRepeatedOption)
-    .addOption(new Option('--every-single-fault', 'repeat the rehearsal with each fault at each step where it can occur').conflicts('fail'))
+    .addOption(new Option('--every-single-fault', 'repeat the simulation once for every possible fault at every step').conflicts('fail'))
     .option('--seed <number>', 'random seed, for different timings; 0 uses typical durations', parseWholeNumberOption)
     .addOption(new Option('--save <file>', 'save the simulated cluster and its faults as a scenario file').conflicts('scenario'))
-    .option('--scenario <file>', 'rehearse the scenario in this file instead; needs no cluster')
+    .option('--scenario <file>', 'simulate the scenario in this file instead of this cluster; works on any machine')
     .option('--json', 'print the full result as JSON')
     .action(async (options: RehearseOptions) => {
       const { json, save, scenario } = options;
@@ -38,7 +38,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       else session.print(formatRehearsalReport(report, { ...session.textOptions(), ...omitUndefined({ scenario }) }));
       if (save !== undefined && scenarioText !== undefined) {
         await writeFileArgument(save, () => session.environment.writeText(save, scenarioText));
-        session.printNotice(`Saved; replay it with: proxroll rehearse --scenario ${save}`);
+        session.printNotice(`The scenario was saved. Replay it with: proxroll rehearse --scenario ${save}`);
       }
       session.exit = getRehearsalExitCode(report);
     });
@@ -59,7 +59,7 @@ async function assertSafeToOverwrite(session: CliSession, file: string): Promise
     throw new CommandRefusedError(`${file} is a folder, not a file`, '', 'give --save a file');
   }
   if (!text.startsWith(savedScenarioPrefix))
-    throw new CommandRefusedError(`${file} already exists and is not a saved rehearsal`, '', 'give --save a different file name');
+    throw new CommandRefusedError(`${file} already exists and is not a saved rehearsal`, '', 'choose a different file name for --save');
 }
 
 /**
@@ -123,7 +123,7 @@ export async function runRehearseCommand(
   } catch (error) {
     if (error instanceof InvalidFaultError)
       throw new CommandRefusedError(
-        'this failure cannot be rehearsed',
+        'the requested failure cannot be simulated',
         error.message,
         'see the list of failures in: man proxroll, or docs/rehearsing.md',
       );

@@ -16,7 +16,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
   program
     .command('report')
     .description('show what a run did on each machine (default: the latest run)')
-    .argument('[run]', 'the run to report on: its id, a prefix or suffix of it, or latest')
+    .argument('[run]', 'the run to report on: its id, the start or end of its id, or "latest"')
     .option('--json', 'print the result as JSON')
     .addOption(new Option('--html', 'print a self-contained HTML page').conflicts('json'))
     .option('-o, --output <file>', 'write the report to this file')
@@ -28,7 +28,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
         if (json) await emit(`${JSON.stringify({ phase: 'none' }, null, 2)}\n`);
         else if (html || output !== undefined)
           throw new CommandRefusedError(
-            'there has been no run on this node yet, so there is nothing to write',
+            'there has been no run on this node yet, so there is no report to write',
             '',
             'see an example run: proxroll demo',
           );

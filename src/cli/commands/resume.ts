@@ -36,6 +36,6 @@ export function listProblemsAcceptedByResume({ phase, paused, guests }: RunState
   const { kernelErrors = [], guestsDown = [] } = paused;
   return [
     ...kernelErrors.map((error) => `Resuming accepts this kernel error: ${error}`),
-    ...(guestsDown.length === 0 ? [] : [`Resuming accepts that these guests stay down: ${formatList(guestsDown.map(getTitle))}`]),
+    ...(guestsDown.length === 0 ? [] : [`If you resume the run, these guests will stay down: ${formatList(guestsDown.map(getTitle))}`]),
   ];
 }

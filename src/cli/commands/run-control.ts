@@ -22,7 +22,12 @@ export function addPauseAndStopCommands(program: Command, session: CliSession): 
     .description('cancel an active run (older name for cancel)')
     .option('--json', 'print the result as JSON')
     .action(({ json }: { json?: true }) =>
-      requestPauseOrStop(session, 'stop', 'The run ends at the next safe point. Watch it: proxroll status --follow', json === true),
+      requestPauseOrStop(
+        session,
+        'stop',
+        'The run will end at the next safe point. Watch it with: proxroll status --follow',
+        json === true,
+      ),
     );
 }
 
@@ -31,7 +36,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
   const answer = await actions.sendControlRequest(request);
   if (answer !== 'idle') {
     if (json) session.printJson({ wish: request, told: answer === 'told' });
-    else session.print(answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it: proxroll status --follow');
+    else session.print(answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it with: proxroll status --follow');
     return;
   }
   const state = await findNewestUnfinishedRun(actions);
@@ -57,7 +62,7 @@ export function addCancelCommands(program: Command, session: CliSession): void {
   program
     .command('cancel')
     .description('end the active or paused run, and undo its temporary changes')
-    .option('--no-follow', 'return immediately instead of watching the run end')
+    .option('--no-follow', 'return immediately instead of waiting for the run to end')
     .option('--json', 'print the outcome as JSON')
     .action((options: CancelOptions) => cancel(session, options));
   program
@@ -88,5 +93,5 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
   if (shouldFollow) {
     session.exit = await watchRun(session, actions, session.environment.err, json === true);
   } else if (json) session.printJson({ cancelling: true });
-  else session.print('The run is being cancelled. Watch it: proxroll status --follow');
+  else session.print('The run is being cancelled. Watch it with: proxroll status --follow');
 }

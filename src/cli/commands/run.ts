@@ -31,12 +31,12 @@ interface RunOptions extends RunScopeOptions {
 export function addRunCommand(program: Command, session: CliSession): void {
   const run = program
     .command('run')
-    .description('show the plan, ask, then start the run and watch it')
-    .option('--dry-run', 'go through a run without changing anything');
+    .description('show the plan, ask for confirmation, then start the run and show its progress')
+    .option('--dry-run', 'show the steps of a run without changing anything');
   addNodeAndStageOptions(run)
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
-    .option('--reboot-only', 'install nothing, reboot every node once')
-    .option('--renew', 'renew every certificate, due or not')
+    .option('--reboot-only', 'reboot every node once without installing updates')
+    .option('--renew', 'renew every certificate, even if it is not due for renewal')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON; needs --yes or --dry-run')
     .addOption(new Option('--service', 'execute the run in this process, as proxroll.service does').hideHelp())
@@ -77,9 +77,9 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
   const yes = hasYesOption === true || approved !== undefined;
   if (!yes && (json === true || !environment.interactive)) {
     throw new CommandRefusedError(
-      `not started: ${json === true ? '--json cannot ask for confirmation' : 'there is no terminal to confirm on'}`,
+      `not started: ${json === true ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
       '',
-      'start it without asking: proxroll run --yes, or: systemctl start proxroll',
+      'to start the run without confirmation, use proxroll run --yes or systemctl start proxroll',
     );
   }
   const actions = await session.connect();

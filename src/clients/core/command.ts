@@ -77,7 +77,7 @@ export function withLargeOutputLimit(command: ShellCommand): ShellCommand {
  */
 export function assertNotCliOption(argument: string): string {
   if (argument.startsWith('-'))
-    throw new Error(`invalid name, because it would be read as a command-line option: ${toSingleLine(argument, 100)}`);
+    throw new Error(`this name is invalid, because it would be mistaken for a command-line option: ${toSingleLine(argument, 100)}`);
   return argument;
 }
 

@@ -52,7 +52,7 @@ export const bootAndInitStartIdQuery: Query<string> = textQuery(
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const startTime = fields[19];
     if (!/^[0-9a-f-]{36}$/.test(bootId) || startTime === undefined || !/^\d+$/.test(startTime))
-      throw createUnparsableOutputError(source, 'boot id and first process', text);
+      throw createUnparsableOutputError(source, 'boot id and start time of process 1', text);
     return `${bootId} ${startTime}`;
   },
 );

@@ -25,7 +25,7 @@ test('runs a program in / with a fixed environment', async () => {
 });
 
 const failures: readonly [argv: readonly string[], kind: string, message: string][] = [
-  [['no-such-program-here'], 'not-found', 'no-such-program-here: there is no such program'],
+  [['no-such-program-here'], 'not-found', 'no-such-program-here: the program was not found'],
   [['/etc/passwd'], 'not-started', '/etc/passwd: could not be started (EACCES)'],
   [['echo', 'x'.repeat(200_000)], 'not-started', 'echo: could not be started (E2BIG)'],
   [['sh', '-c', 'kill -TERM $$'], 'killed', 'sh: killed by SIGTERM'],

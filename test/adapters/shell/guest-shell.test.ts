@@ -206,7 +206,7 @@ test('of a guest that answers with noise, a few plain words must be quoted', asy
   const noise = { exitCode: 0, stdout: '\u001b[2J\u0007 noise\n'.repeat(300_000), stderr: '', tookMs: 1 };
   const { detail } = await refused(container, noise);
   assert.ok(detail.length <= 400, `${detail.length} characters`);
-  assert.match(detail, /^unexpected output instead of a shell: \[2J +noise [^\p{Cc}]*…$/u);
+  assert.match(detail, /^the shell did not start in the guest; the output was: \[2J +noise [^\p{Cc}]*…$/u);
 });
 
 test('a program that outlives its time must be no answer, for it may have done its work', async () => {

@@ -6,7 +6,7 @@ import { createSystemClock, createSystemRandom } from '../../../src/adapters/pro
 import { ShellError, type Host } from '../../../src/ports/shell.ts';
 import { Sshd, withoutSshd } from './sshd.ts';
 
-describe('a guest that is reached over ssh', { skip: withoutSshd }, () => {
+describe('a guest that uses ssh', { skip: withoutSshd }, () => {
   let sshd: Sshd;
   before(async () => {
     sshd = await Sshd.start();

@@ -273,7 +273,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await own.stop();
       await own.run(`HostKey ${own.path('host-ed25519')}`);
       const refused = await failure('host-key', own.shell().run(own.host, reads('true')));
-      assert.match(refused.message, /no host key of a known type \(.* lists ssh-rsa\)/);
+      assert.match(refused.message, /none of the host key types that the server offers is in known_hosts \(.* lists ssh-rsa\)/);
     });
   });
 

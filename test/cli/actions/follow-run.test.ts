@@ -96,6 +96,6 @@ test('who follows must be told to do so anew once another release writes the jou
   const told = [...untilReboot, resumed];
   await assert.rejects(
     follows({ told, states: [service('active')], later: [3, '{"v":2,"seq":99,"at":1,"event":{"type":"new"}}\n'] }),
-    /proxroll was upgraded to 0\.9\.0 during the run, and the run continues with that version; watch it again: proxroll status --follow/,
+    /proxroll was upgraded to 0\.9\.0 during the run, and the run continues with that version; keep watching the run with: proxroll status --follow/,
   );
 });

@@ -141,7 +141,7 @@ test('a line that is no wish must be refused before anybody is asked', async () 
     ...unusedPageHooks,
     readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
   };
-  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /not a valid page action/);
+  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /the web UI sent an invalid request/);
 });
 
 test('a plan must be looked at, started and carried out in the name of who pressed', async () => {
@@ -202,7 +202,7 @@ test('a run must be paused between two nodes, and ended, by a tap', async () => 
     [run] = await service.disk.open().list('runs');
   }
   assert.ok(run);
-  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /pauses once the current node is finished/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /will pause once the current node is finished/);
   await service.ends();
   assert.match(service.log, /asked to pause/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'cancel', run })), /is being cancelled/);
@@ -217,7 +217,7 @@ test('an approved plan must be told with its name and the next start, and only o
   assert.match(refusal(await service.wishes({ wish: 'approve', plan: '0123456789ab' })), /nothing was approved: there is no plan/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
-  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer runs it at \d/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer will run it at \d/);
   const facts = async (): Promise<Partial<WebUiPrivilegedData>> => {
     const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
@@ -237,7 +237,7 @@ test('a hold must be put and ended in a name, told with those of nodes, and one 
   assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold on the cluster was released' });
   service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
   for (const wish of ['hold', 'unhold'] as const)
-    assert.match(refusal(await service.wishes({ wish })), /hand-written hold, which was left unchanged/);
+    assert.match(refusal(await service.wishes({ wish })), /hold file was created manually, so it was not changed/);
 });
 
 test('what would happen if a node did not come back must be rehearsed without touching it', async () => {
@@ -249,5 +249,5 @@ test('what would happen if a node did not come back must be rehearsed without to
     /would pause after about .*\[reboot\.deadline\]: pve2 .*\nseen: .*\nnext: .*pve2/,
   );
   assert.equal(service.world.node('pve2').bootId, before);
-  assert.match(refusal(await service.wishes({ wish: 'what-if', node: 'pve9' })), /cannot be rehearsed/);
+  assert.match(refusal(await service.wishes({ wish: 'what-if', node: 'pve9' })), /cannot be simulated/);
 });

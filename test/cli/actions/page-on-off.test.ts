@@ -84,8 +84,8 @@ test('an address at which nobody answers must be told, while the page stays on',
 });
 
 for (const [what, services, refusal, said] of [
-  ['a port that is taken', { [here]: page }, 'Job failed.', /was not turned on[^]*Job failed[^]*port 8016/],
-  ['a page that does not start', {}, '', /does not answer, so it was turned off again[^]*journalctl/],
+  ['a port that is taken', { [here]: page }, 'Job failed.', /could not be enabled[^]*Job failed[^]*port 8016/],
+  ['a page that does not start', {}, '', /did not respond, so it was disabled again[^]*journalctl/],
 ] as const)
   test(`${what} must be told, and leave nothing on`, async () => {
     const { calls, typed } = await node(services, { refusal });

@@ -91,7 +91,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   test('must not be entered when it shows another one, until that is accepted by its fingerprint', async () => {
     await sshd.stop();
     await sshd.run(`HostKey ${sshd.path('host-new')}`);
-    assert.match(await logIn(), /offers no host key of a known type/);
+    assert.match(await logIn(), /none of the host key types that the server offers is in known_hosts/);
     const { err } = await proxroll(['trust', 'web']);
     const [fingerprint = '', before] = err.match(/SHA256:[\w+/]+/g) ?? [];
     assert.match(err.replaceAll(/\s+/g, ' '), /differs from the trusted SHA256:\S+/);
@@ -101,7 +101,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   });
 
   test('must be named by what the configuration calls it', async () => {
-    assert.match((await proxroll(['trust', 'dns1'])).err, /no machine dns1 that is reached over ssh/);
+    assert.match((await proxroll(['trust', 'dns1'])).err, /no machine dns1 that uses ssh/);
     await sshd.stop();
     assert.match((await proxroll(['trust', 'web'])).err, /web did not present a host key/);
   });

@@ -129,7 +129,7 @@ test('a saved rehearsal must be a file that can be rehearsed again', async () =>
     },
   };
   const { err } = await runFakeCli(['rehearse', '--fail', 'pve2 boots-old-kernel', '--save', 'kept.yaml'], saving);
-  assert.equal(err, 'Saved; replay it with: proxroll rehearse --scenario kept.yaml\n');
+  assert.equal(err, 'The scenario was saved. Replay it with: proxroll rehearse --scenario kept.yaml\n');
   const { exit, out } = await runFakeCli(['rehearse', '--scenario', 'kept.yaml'], file(files.get('kept.yaml') ?? ''));
   assert.equal(exit, 4, out);
   assert.match(out, /\[reboot\.old-kernel\]/);

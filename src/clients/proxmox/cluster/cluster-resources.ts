@@ -114,7 +114,7 @@ export const clusterResourcesQuery: Query<ClusterResources> = jsonQuery(
 );
 
 export function parseGuestStatus(word: string | undefined): QueryResult<GuestStatus> {
-  if (word === undefined || word === 'unknown') return unknownValue('its node reports no status for it');
+  if (word === undefined || word === 'unknown') return unknownValue('its node does not report a status for this guest');
   if (word === 'running' || word === 'paused' || word === 'stopped') return knownValue({ kind: word });
   return knownValue({ kind: 'odd', word });
 }

@@ -110,7 +110,7 @@ function parseConfigFile(path: string, kind: GuestKind, lines: readonly string[]
 function parseUnlessDamaged(path: string, kind: GuestKind, lines: readonly string[]): QueryResult<GuestConfig> {
   const invalidLine = findInvalidConfigLine(lines);
   if (invalidLine === undefined) return knownValue(parseGuestConfig(kind, lines));
-  return unknownValue(`${path}:${invalidLine.line}: this line is not part of a config file`);
+  return unknownValue(`${path}:${invalidLine.line}: this line is not valid in a guest config file`);
 }
 
 /**

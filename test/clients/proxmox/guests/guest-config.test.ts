@@ -199,7 +199,7 @@ test('a file with a line that is not part of a config is unknown, by file and li
   );
   assert.deepEqual(configs.get(101)?.config, {
     known: false,
-    why: `${base}/pve1/qemu-server/101.conf:2: this line is not part of a config file`,
+    why: `${base}/pve1/qemu-server/101.conf:2: this line is not valid in a guest config file`,
   });
 });
 
