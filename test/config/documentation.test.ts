@@ -10,10 +10,10 @@ import { notificationKinds, webhookPlaceholders } from '../../src/model/notifica
 import { omitLoadedConfigSource } from './without-source.ts';
 
 for (const [path, make] of Object.entries(docGenerators))
-  test(`${path} must be what the program says (run: node --import tsx docs/generate.ts)`, async () =>
+  test(`${path} matches the generated text (run: node --import tsx docs/generate.ts)`, async () =>
     assert.equal(readRepositoryFile(path), await make()));
 
-test('every key must be described', () => {
+test('describes every key', () => {
   assert.deepEqual(
     listConfigKeys()
       .filter((key) => key.description === '')
@@ -22,19 +22,19 @@ test('every key must be described', () => {
   );
 });
 
-test('the shipped example must be accepted as it is, and mean the defaults', () => {
+test('accepts the shipped example, which equals the defaults', () => {
   assert.deepEqual(omitLoadedConfigSource(parseConfigText(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml')), {
     config: configSchema.parse({}),
   });
 });
 
-test('the shipped example with every key switched on must mean the defaults too', () => {
+test('yields the defaults when every key of the shipped example is uncommented', () => {
   const keys = readRepositoryFile('etc/config.yaml').replaceAll(/^#( {2})?([a-z_]+:)/gm, '$1$2');
   assert.deepEqual(omitLoadedConfigSource(parseConfigText(keys, 'etc/config.yaml')), { config: configSchema.parse({}) });
   assert.equal(keys.match(/^ *[a-z_]+:/gm)?.length, listConfigKeys().length);
 });
 
-test('docs/notifications.md must name every kind of receiver with every key of it, every kind of message and every placeholder', () => {
+test('docs/notifications.md lists every receiver type with its keys, every message type and every placeholder', () => {
   const page = readRepositoryFile('docs/notifications.md');
   const section = (kind: string): string => page.split(/^### /m).find((text) => text.startsWith(`\`${kind}\``)) ?? '';
   const missing = receiverSchema.options.flatMap(({ shape }) => {

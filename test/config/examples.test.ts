@@ -16,12 +16,12 @@ function meaning(text: string): unknown {
 }
 
 for (const { what, at, plain, also } of configValueNotations)
-  test(`${what}: ${also.join(', ')} must mean ${plain}`, () => {
+  test(`${what}: treats ${also.join(', ')} as ${plain}`, () => {
     const wanted = meaning(at.replace('VALUE', () => plain));
     for (const text of also) assert.deepEqual(meaning(at.replace('VALUE', () => text)), wanted, text);
   });
 
-test('every line that is offered to be pasted must be accepted', () => {
+test('accepts every line that is suggested for pasting', () => {
   const around: Readonly<Record<string, string>> = {
     'machines.*.devices': 'kind: unifi, host: 192.0.2.1, key: /etc/key, ',
     'receivers.*.to': 'kind: mail, ',
@@ -60,11 +60,11 @@ function examples(page: string): readonly string[] {
   });
 }
 
-test('the complete example that is installed must be accepted', () => {
+test('accepts the complete example that the package installs', () => {
   meaning(readFileSync(new URL('../../etc/household.yaml', import.meta.url), 'utf8'));
 });
 
-test('every configuration in the docs must be accepted', () => {
+test('accepts every configuration in the docs', () => {
   const pages = [
     'README.md',
     ...readdirSync(new URL('../../docs/', import.meta.url))

@@ -27,7 +27,7 @@ const cases: readonly (readonly [obligation: string, config: object, settings: r
 for (const [obligation, config, settings] of cases)
   test(obligation, () => assert.deepEqual(listChangedSettings(configSchema.parse(config)), settings));
 
-test('a long config must stay a few lines, and say where the rest is', () => {
+test('summarizes a long config in a few lines, and says where to find the rest', () => {
   const by_vmid = Object.fromEntries(Array.from({ length: 300 }, (_, index) => [String(1000 + index), 'shutdown']));
   const excluded_nodes = Array.from({ length: 40 }, (_, index) => `pve${index}`);
   const limits = { failed_nodes: 1, moves_at_once: 4, moves_to_one: 4, root_used_percent: 80, memory_reserve_percent: 5 };
@@ -44,7 +44,7 @@ function configOf(text: string): Config {
   return 'config' in loaded ? omitConfigSource(loaded.config) : assert.fail(JSON.stringify(loaded.problems));
 }
 
-const household = `windows: [Sunday 3am-7am]
+const exampleConfig = `windows: [Sunday 3am-7am]
 time_zone: Europe/Berlin
 guests:
   default: shutdown
@@ -61,12 +61,12 @@ drain: always
 `;
 
 for (const which of ['changed', 'all'] as const)
-  test(`what config show prints (${which}) must be readable again, with every value the same`, () => {
-    const config = configOf(household);
+  test(`parses the output of config show (${which}) back to the same values`, () => {
+    const config = configOf(exampleConfig);
     assert.deepEqual(configOf(formatConfigAsYaml(config, which)), config);
   });
 
-test('config show must print what was changed, with its default, and everything only when asked', () => {
+test('config show prints changed values with their defaults, and all values only on request', () => {
   const config = configOf('drain: always\nlimits: { failed_nodes: 1 }\nguests: { by_vmid: { 101: block } }\n');
   assert.match(
     formatConfigAsYaml(config, 'changed'),
@@ -76,8 +76,8 @@ test('config show must print what was changed, with its default, and everything 
   assert.match(formatConfigAsYaml(configSchema.parse({}), 'changed'), /^# All \d+ settings have their defaults/);
 });
 
-test('config check must say in few lines what it has understood', () => {
-  assert.deepEqual(summarizeConfig(configOf(household)), [
+test('config check summarizes the configuration in a few lines', () => {
+  assert.deepEqual(summarizeConfig(configOf(exampleConfig)), [
     'When: Sun 03:00-07:00, Europe/Berlin',
     'Guests of a node that reboots: shutdown, 101: migrate, tag db: block',
     '2 guests are patched: 110 (dns1), 120 (web)',

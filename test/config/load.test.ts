@@ -248,10 +248,9 @@ machines:
     ],
   ],
 ];
-for (const [what, text, expected] of rejected)
-  test(`${what} must be told with its place`, () => assert.deepEqual(problems(text), expected));
+for (const [what, text, expected] of rejected) test(`reports ${what} with its position`, () => assert.deepEqual(problems(text), expected));
 
-test('a key that JavaScript treats in its own way must be as unknown as any other', () => {
+test('rejects a key with a special meaning in JavaScript like any other unknown key', () => {
   assert.match(problems('__proto__: 1\n')[0] ?? '', /^\/c\.yaml:1:1: unknown key __proto__/);
   assert.match(problems('constructor: 1\n')[0] ?? '', /^\/c\.yaml:1:1: unknown key constructor/);
 });
@@ -263,9 +262,9 @@ for (const text of [
   'a: &a [1]\nb: [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a,*a,*a]\n',
   'drain: !!js/function x\n',
 ])
-  test(`YAML that cannot be read must be a problem, not a crash: ${JSON.stringify(text)}`, () => assert.ok(problems(text).length > 0));
+  test(`reports invalid YAML without crashing: ${JSON.stringify(text)}`, () => assert.ok(problems(text).length > 0));
 
-test('a key as messages name it must not hide that it is in the file already', () => {
+test('reports a duplicate key even if one is in dotted notation', () => {
   assert.deepEqual(problems('guests:\n  default: leave\nguests.default: shutdown\n'), [
     '/c.yaml:3:1: default is defined twice (lines 2 and 3): remove one of them',
   ]);
@@ -335,14 +334,14 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
   ],
 ];
 for (const [what, text, wanted] of accepted)
-  test(`${what} must be accepted`, () =>
+  test(`accepts ${what}`, () =>
     assert.deepEqual(omitLoadedConfigSource(parseConfigText(text, '/c.yaml')), { config: { ...configSchema.parse({}), ...wanted } }));
 
 function failing(code: string): () => Promise<string> {
   return () => Promise.reject(Object.assign(new Error(`${code}: something`), { code }));
 }
 
-test('the default file may be missing: then all defaults must hold', async () => {
+test('uses the defaults if the default file is missing', async () => {
   assert.deepEqual(await loadConfigFile(undefined, failing('ENOENT')), { config: configSchema.parse({}) });
 });
 
@@ -354,12 +353,12 @@ const unreadable: readonly [file: string | undefined, code: string, text: string
   [undefined, 'EIO', `${defaultConfigFile} cannot be read: EIO: something`],
 ];
 for (const [file, code, text] of unreadable)
-  test(`a file that cannot be read (${code}) must be a problem: ${text}`, async () => {
+  test(`reports an unreadable file (${code}): ${text}`, async () => {
     const loaded = await loadConfigFile(file, failing(code));
     assert.deepEqual('problems' in loaded ? loaded.problems.map(formatConfigProblem) : [], [text]);
   });
 
-test('where a key stands in its file is known, also of a list entry and of what is not in the file', () => {
+test('finds the position of a key, including list entries and keys that are not in the file', () => {
   const loaded = parseConfigText('excluded_nodes:\n  - pve1\n  - pve9\nguests:\n  by_vmid:\n    999: block\n', '/c.yaml');
   assert.ok('config' in loaded);
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['excluded_nodes', '1']), 'excluded_nodes.1 (/c.yaml:3)');
@@ -368,14 +367,14 @@ test('where a key stands in its file is known, also of a list entry and of what 
   assert.equal(formatConfigKeyWithLocation(config(), ['guests', 'default']), 'guests.default');
 });
 
-test('a policy for nobody, a node that is none and an impossible reserve are told with their lines', () => {
+test('reports a policy that matches no guest, an unknown node and an impossible reserve with their lines', () => {
   const text = 'excluded_nodes: [pve9]\nlimits:\n  memory_reserve_percent: 90\nguests:\n  by_vmid:\n    999: block\n';
   const loaded = parseConfigText(text, '/c.yaml');
   assert.ok('config' in loaded);
   const seen = clusterState({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
-  const said = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
+  const findings = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
   assert.deepEqual(
-    said.map(({ what }) => what),
+    findings.map(({ what }) => what),
     [
       'excluded_nodes (/c.yaml:1) names node pve9, which does not exist',
       'guests.by_vmid.999 (/c.yaml:6) names guest 999, which does not exist',
@@ -384,12 +383,12 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
   );
 });
 
-test('tags that contradict each other are told with both lines', () => {
+test('reports conflicting tags with both lines', () => {
   const loaded = parseConfigText('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
   assert.ok('config' in loaded);
-  const said = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
+  const findings = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(
-    said.find((finding) => finding.check === 'guest-policy')?.seen,
+    findings.find((finding) => finding.check === 'guest-policy')?.seen,
     'guests.by_tag.web (/c.yaml:3) is migrate and guests.by_tag.db (/c.yaml:4) is shutdown',
   );
 });

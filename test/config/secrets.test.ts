@@ -35,8 +35,8 @@ function read(yaml: string, setting: Setting = {}) {
 
 const phone = (where: string) => `  phone: { kind: ntfy, topic: patches, token: ${where} }`;
 
-test('a secret must be read from a file, from the environment and from a credential, without its line break', async () => {
-  const ways: readonly [where: string, setting: Setting][] = [
+test('reads a secret from a file, the environment or a credential, without its line break', async () => {
+  const sources: readonly [where: string, setting: Setting][] = [
     ['{ file: /etc/proxroll/token }', { files: { '/etc/proxroll/token': 'tk_1\n' } }],
     ['{ env: NTFY_TOKEN }', { env: { NTFY_TOKEN: 'tk_1' } }],
     ['{ command: [printf, "%s\\n", tk_1] }', {}],
@@ -47,7 +47,7 @@ test('a secret must be read from a file, from the environment and from a credent
     // Outside the service, a credential is read from the folders that systemd would search.
     ['{ credential: ntfy }', { files: { '/etc/credstore/ntfy': 'tk_1' } }],
   ];
-  for (const [where, setting] of ways) {
+  for (const [where, setting] of sources) {
     const { receivers, problems } = await read(phone(where), setting);
     assert.deepEqual(problems, []);
     assert.deepEqual(
@@ -57,7 +57,7 @@ test('a secret must be read from a file, from the environment and from a credent
   }
 });
 
-test('a blank at the end of a secret must be said, and the secret be kept out of texts without it too', async () => {
+test('warns about a trailing space in a secret, and also redacts the trimmed secret', async () => {
   const { receivers, problems, secrets } = await read(phone('{ file: /etc/proxroll/token }'), {
     files: { '/etc/proxroll/token': 'tk_12345 \n' },
   });
@@ -84,7 +84,7 @@ const missing: readonly [where: string, setting: Setting, what: RegExp][] = [
   ['{ credential: ntfy }', { credentialsFolder: '/run/credentials/x' }, /LoadCredential=ntfy/],
 ];
 for (const [where, setting, what] of missing)
-  test(`a receiver without its secret must be left out and named: ${where} ${String(what)}`, async () => {
+  test(`skips and reports a receiver whose secret is missing: ${where} ${String(what)}`, async () => {
     const { receivers, problems } = await read(`${phone(where)}\n  root: { kind: mail, to: [root] }`, setting);
     assert.deepEqual(
       receivers.map(({ name }) => name),
@@ -97,7 +97,7 @@ for (const [where, setting, what] of missing)
     assert.match(problems[0]?.what ?? '', what);
   });
 
-test('a secret file that everybody may read must be named, and its receiver still be told', async () => {
+test('warns about a world-readable secret file, but still notifies its receiver', async () => {
   const { receivers, problems } = await read(phone('{ file: /t }'), { files: { '/t': { text: 'tk_1', mode: 0o100644 } } });
   assert.equal(receivers.length, 1);
   assert.deepEqual(
@@ -106,7 +106,7 @@ test('a secret file that everybody may read must be named, and its receiver stil
   );
 });
 
-test('a file of certificates that holds none must be named', async () => {
+test('reports a certificate file that contains no certificate', async () => {
   const { receivers, problems } = await read('  own: { kind: gotify, server: https://g.example, token: { env: T }, ca_file: /ca }', {
     env: { T: 'x' },
     files: { '/ca': 'nothing' },
@@ -115,7 +115,7 @@ test('a file of certificates that holds none must be named', async () => {
   assert.match(problems[0]?.what ?? '', /contains no certificate in PEM format/);
 });
 
-test('what is no address must be named without repeating it', async () => {
+test('reports an invalid URL without quoting it', async () => {
   const { problems } = await read('  channel: { kind: discord, url: { env: HOOK } }', { env: { HOOK: 'hunter2-is-no-address' } });
   assert.deepEqual(
     problems.map(({ what }) => what),
@@ -123,7 +123,7 @@ test('what is no address must be named without repeating it', async () => {
   );
 });
 
-test('every form in which a secret may be repeated must be known to the redactor, and no host', async () => {
+test('registers every form of a secret with the redactor, but no host name', async () => {
   const { secrets } = await read(
     `  channel: { kind: discord, url: { env: HOOK } }
   office: { kind: mail, to: [a@b.example], smtp: { host: m.example, user: me, password: { env: PASSWORD } } }`,
@@ -135,7 +135,7 @@ test('every form in which a secret may be repeated must be known to the redactor
     },
   );
   const redact = createRedactor(secrets);
-  const said = [
+  const messages = [
     'POST https://discord-with-a-long-name.example/api/webhooks/1234/abcdefghijklmnop?thread=zyxwvutsrqpon',
     'Unknown token abcdefghijklmnop',
     'Pa55 "word"',
@@ -144,11 +144,11 @@ test('every form in which a secret may be repeated must be known to the redactor
     Buffer.from('Pa55 "word"').toString('base64'),
     `AUTH PLAIN ${Buffer.from('\0me\0Pa55 "word"').toString('base64')}`,
   ];
-  for (const text of said) assert.doesNotMatch(redact(text), /abcdefghijklmnop|Pa55|UGE1NS|AG1lAF/, text);
+  for (const text of messages) assert.doesNotMatch(redact(text), /abcdefghijklmnop|Pa55|UGE1NS|AG1lAF/, text);
   assert.equal(redact('https://discord-with-a-long-name.example: refused'), 'https://discord-with-a-long-name.example: refused');
 });
 
-test('a secret that stands in the config itself must be refused and not be repeated', () => {
+test('refuses an inline secret without quoting it', () => {
   const loaded = parseConfigText(
     `receivers:
   a: { kind: mail, to: [x@y.example], smtp: { host: h, user: u, password: hunter2 } }
@@ -182,7 +182,7 @@ const mistyped: readonly [yaml: string, what: RegExp][] = [
   ['phone: { kind: ntfy, topic: x, severity: err }', /severity must be one of info, warning, error, not "err"/],
 ];
 for (const [yaml, what] of mistyped)
-  test(`a mistake must be told in words that help: ${yaml}`, () => {
+  test(`explains a configuration mistake: ${yaml}`, () => {
     const loaded = parseConfigText(`receivers:\n  ${yaml}`, 'config.yaml');
     assert.ok('problems' in loaded);
     assert.match(loaded.problems.map((problem) => problem.what).join('\n'), what);
@@ -194,7 +194,7 @@ const withoutTls: readonly string[] = [
   'home: { kind: webhook, url: "http://w.example/", ca_file: /ca }',
 ];
 for (const yaml of withoutTls)
-  test(`certificates to trust without TLS must be named, as nothing could be sent: ${yaml}`, async () => {
+  test(`reports trusted certificates on a receiver without TLS: ${yaml}`, async () => {
     const { receivers, problems } = await read(`  ${yaml}`, { files: { '/ca': '-----BEGIN CERTIFICATE-----\n' }, env: { T: 'tk_1' } });
     assert.deepEqual(receivers, []);
     assert.deepEqual(problems, [
@@ -202,7 +202,7 @@ for (const yaml of withoutTls)
     ]);
   });
 
-test('where nobody is named, root must get a mail by the sendmail of the node before a run, before a reboot and when a person is wanted, and nobody where that is turned off', async () => {
+test('mails root through sendmail by default before a run, before a reboot and when attention is needed, unless disabled', async () => {
   const none = {
     env: () => undefined,
     credentialsFolder: undefined,
@@ -212,18 +212,18 @@ test('where nobody is named, root must get a mail by the sendmail of the node be
   const { receivers, problems } = await readSecrets(configSchema.parse({}), none);
   assert.deepEqual(problems, []);
   for (const receiver of receivers) assert.ok(receiver.kind === 'mail' && receiver.smtp === undefined && receiver.to.join() === 'root');
-  const isTold = (message: Parameters<typeof receiverAcceptsMessage>[1]) =>
+  const isNotified = (message: Parameters<typeof receiverAcceptsMessage>[1]) =>
     receivers.some((receiver) => receiverAcceptsMessage(receiver, message));
-  const wanted = notificationKinds.filter((kind) => kind !== 'test' && isTold({ kind, severity: 'error' }));
+  const wanted = notificationKinds.filter((kind) => kind !== 'test' && isNotified({ kind, severity: 'error' }));
   assert.deepEqual([...wanted].sort(), ['blocked', 'failed', 'finished', 'not-back', 'paused', 'planned', 'reboot']);
-  assert.ok(isTold({ kind: 'reboot', severity: 'info' }));
-  assert.ok(!isTold({ kind: 'finished', severity: 'info' }));
+  assert.ok(isNotified({ kind: 'reboot', severity: 'info' }));
+  assert.ok(!isNotified({ kind: 'finished', severity: 'info' }));
   // A user who has just requested the pause needs no mail about it.
-  assert.ok(!isTold({ kind: 'paused', severity: 'info' }));
+  assert.ok(!isNotified({ kind: 'paused', severity: 'info' }));
   assert.deepEqual((await readSecrets(configSchema.parse({ receivers: {} }), none)).receivers, []);
 });
 
-test('a program that does not tell its secret must be named with its own reason', async () => {
+test('reports the error of a secret command that fails', async () => {
   const reasons: readonly [command: string, reason: RegExp][] = [
     ['[cat, /nonexistent/token]', /^cat failed: .*No such file or directory$/],
     ['[no-such-program-here]', /^no-such-program-here failed: the program was not found$/],

@@ -8,7 +8,7 @@ import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { decodeTextFile } from '../../src/model/text/encoding.ts';
 import { omitConfigSource } from './without-source.ts';
 
-const household = readFileSync(new URL('../../etc/household.yaml', import.meta.url), 'utf8');
+const exampleConfig = readFileSync(new URL('../../etc/household.yaml', import.meta.url), 'utf8');
 const seeds = Array.from({ length: 25 }, (_, index) => index + 1);
 
 function meaning(text: string): unknown {
@@ -39,10 +39,10 @@ function savedAgain(text: string, random: RandomStream): Uint8Array {
   return random.pick([Buffer.from(mark + lines), Buffer.from(mark + lines), utf16, Buffer.from(utf16).swap16()]);
 }
 
-test('a configuration must mean the same however it is saved', () => {
-  const wanted = meaning(household);
+test('parses a configuration the same however it is saved', () => {
+  const wanted = meaning(exampleConfig);
   for (const seed of seeds) {
-    const text = decodeTextFile(savedAgain(household, new SeededRandom(seed).stream('saved')));
+    const text = decodeTextFile(savedAgain(exampleConfig, new SeededRandom(seed).stream('saved')));
     assert.deepEqual(meaning(text), wanted, `seed ${seed}:\n${text}`);
   }
 });
@@ -62,20 +62,20 @@ function keysIn(text: string): readonly { readonly from: number; readonly key: s
 }
 
 /** These are typical typing mistakes. */
-const slips: readonly ((key: string, at: number) => string)[] = [
+const typos: readonly ((key: string, at: number) => string)[] = [
   (key, at) => key.slice(0, at) + key.slice(at + 1),
   (key, at) => key.slice(0, at) + key.slice(at, at + 1) + key.slice(at),
   (key, at) => key.slice(0, at) + key.slice(at + 1, at + 2) + key.slice(at, at + 1) + key.slice(at + 2),
   (key) => key.toUpperCase(),
 ];
 
-test('a mistyped key must be reported at its line, with the right one', () => {
+test('reports a mistyped key at its line and suggests the correct one', () => {
   for (const seed of seeds) {
     const random = new SeededRandom(seed).stream('typed');
-    const { from, key, line } = random.pick(keysIn(household));
-    const typed = random.pick(slips)(key, random.int(key.length - 1));
+    const { from, key, line } = random.pick(keysIn(exampleConfig));
+    const typed = random.pick(typos)(key, random.int(key.length - 1));
     if (typed === key) continue;
-    const loaded = parseConfigText(household.slice(0, from) + typed + household.slice(from + key.length), 'c');
+    const loaded = parseConfigText(exampleConfig.slice(0, from) + typed + exampleConfig.slice(from + key.length), 'c');
     const problems = 'problems' in loaded ? loaded.problems : [];
     assert.ok(
       problems.some((problem) => problem.line === line && problem.what.includes(key)),

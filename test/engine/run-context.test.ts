@@ -25,7 +25,7 @@ const leaving: RunEvent = {
 };
 
 /** Prefetches the cluster state, calls `act`, refreshes the state, and returns how many discoveries that took. */
-async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Promise<void>) => Promise<void>): Promise<number> {
+async function countDiscoveriesAfter(act: (context: RunContext, sleep: (ms: number) => Promise<void>) => Promise<void>): Promise<number> {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const store = new SimDisk(clock).open();
   const ports = {
@@ -36,11 +36,11 @@ async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Prom
     random: world.random,
     store,
   };
-  const site = { ports, config: configSchema.parse({}), version: 'test', stages: allStages };
-  let looks = 0;
-  const look = () => (looks++, allStages.nodes.discover(site));
+  const runtime = { ports, config: configSchema.parse({}), version: 'test', stages: allStages };
+  let discoveries = 0;
+  const discover = () => (discoveries++, allStages.nodes.discover(runtime));
   const run = async (): Promise<void> => {
-    const first = await look();
+    const first = await discover();
     const began = {
       type: 'run.began',
       run: '20260301-0400-0a84',
@@ -51,24 +51,24 @@ async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Prom
       only: [],
     } as const;
     const journal = await Journal.begin(store, clock, began);
-    const context = createRunContext(site, journal, new HostRegistry('pve1'), new AbortController().signal, first, look);
+    const context = createRunContext(runtime, journal, new HostRegistry('pve1'), new AbortController().signal, first, discover);
     context.prefetchClusterState();
     await act(context, (ms) => clock.sleep(ms));
     assert.equal(await context.refreshClusterState(), context.getClusterState());
   };
   await clock.drive(run());
-  return looks - 1;
+  return discoveries - 1;
 }
 
 test('uses a prefetched cluster state, even after a guest has arrived', async () => {
-  assert.equal(await looksAfter(() => Promise.resolve()), 1);
-  assert.equal(await looksAfter((context) => context.record(arrived)), 1);
+  assert.equal(await countDiscoveriesAfter(() => Promise.resolve()), 1);
+  assert.equal(await countDiscoveriesAfter((context) => context.record(arrived)), 1);
 });
 
 test('discards a prefetched cluster state when the run starts something or too much time passes', async () => {
-  assert.equal(await looksAfter((context) => context.record(leaving)), 2);
-  assert.equal(await looksAfter((_context, sleep) => sleep(6000)), 2);
+  assert.equal(await countDiscoveriesAfter((context) => context.record(leaving)), 2);
+  assert.equal(await countDiscoveriesAfter((_context, sleep) => sleep(6000)), 2);
 });
 
 test('uses a prefetched cluster state only once', async () =>
-  assert.equal(await looksAfter((context) => context.refreshClusterState().then(() => undefined)), 2));
+  assert.equal(await countDiscoveriesAfter((context) => context.refreshClusterState().then(() => undefined)), 2));

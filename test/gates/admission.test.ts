@@ -15,7 +15,7 @@ const timer = { kind: 'timer' } as const;
 const operator = { kind: 'operator' } as const;
 const anyPlan = { timer: 'any-plan', moved_packages: 'pause', deadlines: { drain: 120 } } as const;
 const approvedPlans = { ...anyPlan, timer: 'approved-plans' } as const;
-const goOn = { ...approvedPlans, moved_packages: 'go-on' } as const;
+const continueOnChange = { ...approvedPlans, moved_packages: 'go-on' } as const;
 const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as const;
 
 const plan = buildTestPlan();
@@ -35,7 +35,7 @@ const running = { phase: 'running' };
 const pausedForOperator = { phase: 'paused', paused: { code: 'reboot.deadline' }, plan } as const;
 const pausedForWindow = { phase: 'paused', paused: { code: 'window.closed' }, plan } as const;
 
-/** By default the timer asks, needs no approval, and has a plan with nothing against it. */
+/** The default is a timer run that needs no approval and has no findings. */
 const decide = (request: Partial<AdmissionRequest>) => admitRun({ trigger: timer, config: anyPlan, findings: [], plan, ...request });
 
 const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, AdmissionVerdict['kind']]>> = {
@@ -53,14 +53,17 @@ const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Adm
   'a blocker and an approval': [{ config: approvedPlans, approval, findings: [blocker] }, 'blocked'],
 
   'no approval': [{ config: approvedPlans }, 'blocked'],
-  'no approval with go-on': [{ config: goOn }, 'blocked'],
+  'no approval with go-on': [{ config: continueOnChange }, 'blocked'],
   'no approval and nothing to do': [{ config: approvedPlans, plan: buildTestPlan({ tracks: [] }) }, 'admit'],
   'the approved plan': [{ config: approvedPlans, approval }, 'admit'],
   'the approved plan when it is no longer kept': [{ config: approvedPlans, approval: { digest } }, 'admit'],
   'other packages than approved': [{ config: approvedPlans, approval, plan: otherPackages }, 'blocked'],
-  'other packages with go-on': [{ config: goOn, approval, plan: otherPackages }, 'admit'],
-  'other packages with go-on when the approved plan is lost': [{ config: goOn, approval: { digest }, plan: otherPackages }, 'blocked'],
-  'an unapproved reboot with go-on': [{ config: goOn, approval, plan: withReboot }, 'blocked'],
+  'other packages with go-on': [{ config: continueOnChange, approval, plan: otherPackages }, 'admit'],
+  'other packages with go-on when the approved plan is lost': [
+    { config: continueOnChange, approval: { digest }, plan: otherPackages },
+    'blocked',
+  ],
+  'an unapproved reboot with go-on': [{ config: continueOnChange, approval, plan: withReboot }, 'blocked'],
 
   'an operator without an approval': [{ trigger: operator, config: approvedPlans }, 'admit'],
   'an operator during a hold': [{ trigger: operator, hold }, 'admit'],
@@ -68,7 +71,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Adm
   'an operator and a blocker': [{ trigger: operator, findings: [warning, blocker] }, 'blocked'],
   'an operator who names this plan': [{ trigger: { ...operator, plan: digest } }, 'admit'],
   'an operator who names other packages, even with go-on': [
-    { trigger: { ...operator, plan: digest }, config: goOn, approval, plan: otherPackages },
+    { trigger: { ...operator, plan: digest }, config: continueOnChange, approval, plan: otherPackages },
     'plan-changed',
   ],
 
@@ -100,7 +103,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Adm
   'an unplanned run that was begun for another plan': [{ run: { ...running, approved: digest }, plan: withReboot }, 'plan-changed'],
 };
 for (const [what, [request, kind]] of Object.entries(verdicts))
-  test(`answers ${kind} to ${what}`, () => assert.equal(decide(request).kind, kind));
+  test(`returns ${kind} for ${what}`, () => assert.equal(decide(request).kind, kind));
 
 test('passes on the hold, the requested digest and the findings', () => {
   assert.deepEqual(decide({ hold }), { kind: 'held', hold });
@@ -167,7 +170,7 @@ const waits: readonly [what: string, findings: readonly Finding[], Partial<Admis
   ['a warning', [warning], {}, { kind: 'admit' }],
 ];
 for (const [what, findings, progress, verdict] of waits)
-  test(`answers ${verdict.kind} to a timer that can wait and meets ${what}`, () =>
+  test(`returns ${verdict.kind} for a timer run that can wait and encounters ${what}`, () =>
     assert.deepEqual(decide({ findings, wait: waited(progress) }), verdict));
 
 test('never makes an operator wait', () => {

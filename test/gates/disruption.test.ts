@@ -70,7 +70,7 @@ test('does not proceed while a dependency is unknown', () => {
   });
 });
 
-test('names every objection, and refuses if one of them is lasting', () => {
+test('lists every objection, and refuses if one of them is permanent', () => {
   assert.deepEqual(
     assessMachineDowntime([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
     {

@@ -16,7 +16,7 @@ import { storage } from '../builders.ts';
 const assess = (expected: readonly string[], ...results: readonly ProbeResult[]) =>
   assessRecovery({ subject: 'vm 101', expected, observed: knownValue(results) });
 
-test('a guest is back when everything answers that answered before', () => {
+test('treats a guest as recovered when every probe that passed before passes again', () => {
   assert.equal(assess(['guest-agent', 'tcp://:80'], { name: 'tcp://:80' }, { name: 'guest-agent' }), undefined);
 });
 
@@ -31,7 +31,7 @@ test('names every probe that fails or has no result', () => {
   });
 });
 
-test('a guest that cannot be checked is not back', () => {
+test('does not treat a guest as recovered if it cannot be checked', () => {
   assert.deepEqual(assessRecovery({ subject: 'vm 101', expected: [], observed: unknownValue('pve2 is silent') }), {
     subject: 'vm 101',
     problem: 'it could not be checked (pve2 is silent)',
@@ -47,27 +47,27 @@ const storageCases: readonly (readonly [title: string, onOtherNode: Partial<Stor
   ['a share for containers', { ...asleep, content: ['rootdir'] }, false],
 ];
 for (const [title, onOtherNode, unrelated] of storageCases)
-  test(`${title} ${unrelated ? 'is not' : 'is'} held against a rebooted node`, () => {
+  test(`${title} ${unrelated ? 'is not' : 'is'} attributed to a rebooted node`, () => {
     const rows = [storage('pve1', 'backup', asleep), storage('pve2', 'backup', onOtherNode), storage('pve1', 'local')];
     assert.equal(isUnrelatedStorageOutage('backup', rows), unrelated);
   });
 
-test('a storage without any status is held against a rebooted node', () => {
+test('attributes a storage without a status to a rebooted node', () => {
   assert.equal(isUnrelatedStorageOutage('backup', [storage('pve1', 'other', asleep)]), false);
 });
 
-const loanOn = (vmid: number) => ({ vmid, guest: 'qemu', title: `vm ${vmid}`, home: 'pve1' }) as const;
+const changeFor = (vmid: number) => ({ vmid, guest: 'qemu', title: `vm ${vmid}`, home: 'pve1' }) as const;
 const found = (vmid: number) => ({ vmid, title: `vm ${vmid}`, on: 'pve2', planned: 'pve1', why: '' });
 
-test('lists silent nodes, stopped guests and unknown guests as outages, each once', () => {
-  const loans: readonly TemporaryChange[] = [
-    { kind: 'guest-stopped', ...loanOn(101) },
-    { kind: 'ha-stopped', ...loanOn(102), requested: 'started' },
-    { kind: 'guest-moved', ...loanOn(103), to: 'pve2' },
+test('lists unresponsive nodes, stopped guests and unknown guests as outages, each once', () => {
+  const temporaryChanges: readonly TemporaryChange[] = [
+    { kind: 'guest-stopped', ...changeFor(101) },
+    { kind: 'ha-stopped', ...changeFor(102), requested: 'started' },
+    { kind: 'guest-moved', ...changeFor(103), to: 'pve2' },
   ];
   const elsewhere = [{ ...found(101), stopped: true }, found(103), { ...found(104), stopped: true }] as const;
   assert.deepEqual(
-    listDownNodesAndGuests({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, loans),
+    listDownNodesAndGuests({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, temporaryChanges),
     [
       { subject: 'pve3', problem: 'it does not answer' },
       { subject: 'vm 101', problem: 'it is stopped or shutting down' },

@@ -63,7 +63,7 @@ test('there is no outage if the server migrates live, is on another node, is sto
   assert.deepEqual(summarize({ ...cluster([]), guests: unknownValue('no answer') }, {}), []);
 });
 
-test('a node that serves storage takes its own guests along', () => {
+test('shuts down the local consumers of a node that serves storage', () => {
   const seen = cluster([consumer(101, 'pve1'), consumer(102, 'pve2')], { tank: '192.0.2.12' });
   assert.deepEqual(forecastStorageOutages(pve2, seen, policies({})).map(Object.keys), [['moves', 'storages', 'consumers']]);
   assert.deepEqual(summarize(seen, { 102: 'leave' }), [

@@ -1,4 +1,4 @@
-/** A stage is one folder and its word in the list: everything that tells of machines tells of its machines too. */
+/** Tests that a new stage needs only its own folder and a list entry for its machines to appear in every output. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { Exit } from '../../src/cli/exit-codes.ts';
@@ -17,7 +17,7 @@ beforeEach(() => {
   bulbs.clear();
 });
 
-test('its machines must appear in plan, status, report, history and metrics', async () => {
+test('shows the machines of a new stage in plan, status, report, history and metrics', async () => {
   bulbs.set('hall', 'old').set('cellar', 'old');
   const service = await cluster();
   const plan = await service.calls(['plan']);
@@ -25,40 +25,40 @@ test('its machines must appear in plan, status, report, history and metrics', as
   assert.equal(await service.runs(), Exit.ok);
   assert.deepEqual([...bulbs.values()], ['new', 'new']);
   assert.match(service.log, /^<6>hall: replace\b/m);
-  const said = async (...argv: string[]) => (await service.calls(argv)).out;
-  assert.match(await said('status'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
-  assert.match(await said('report'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);
-  assert.match(await said('history', 'node', 'cellar'), /^cellar was last patched /);
+  const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
+  assert.match(await outputOf('status'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
+  assert.match(await outputOf('report'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);
+  assert.match(await outputOf('history', 'node', 'cellar'), /^cellar was last patched /);
   assert.match(
-    await said('metrics'),
+    await outputOf('metrics'),
     /^proxroll_machine_last_patched_timestamp_seconds\{stage="lamps",machine="hall",cluster="\w+"\} \d+/m,
   );
-  assert.match(await said('plan'), /^Nothing to do: pve1, pve2, pve3\.\n$/);
+  assert.match(await outputOf('plan'), /^Nothing to do: pve1, pve2, pve3\.\n$/);
 });
 
-test('a machine that fails must stop nobody else, and be named everywhere', async () => {
+test('continues after a machine fails, and names that machine in every output', async () => {
   bulbs.set('attic', 'broken').set('hall', 'old');
   const service = await cluster();
   assert.equal(await service.runs(), Exit.incomplete);
   assert.equal(bulbs.get('hall'), 'new');
-  const said = async (...argv: string[]) => (await service.calls(argv)).out;
-  assert.match(await said('status'), /^ {2}attic +failed: attic does not light \(it is dark\); next: look at attic$/m);
-  assert.match(await said('report'), /^Not done\n {2}attic +attic does not light/m);
-  assert.match(await said('metrics'), /^proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1$/m);
+  const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
+  assert.match(await outputOf('status'), /^ {2}attic +failed: attic does not light \(it is dark\); next: look at attic$/m);
+  assert.match(await outputOf('report'), /^Not done\n {2}attic +attic does not light/m);
+  assert.match(await outputOf('metrics'), /^proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1$/m);
 });
 
-test('root must be told of each reboot and of a machine that failed, with its name, and monitoring not of a success', async () => {
+test('notifies root of each reboot and of a failed machine by name, and sends monitoring no success', async () => {
   bulbs.set('attic', 'broken').set('hall', 'old');
   const service = await cluster();
-  const told: string[] = [];
-  service.onTold = (receiver, { outcome }) => told.push(`${receiver}: ${outcome}`);
+  const reported: string[] = [];
+  service.onTold = (receiver, { outcome }) => reported.push(`${receiver}: ${outcome}`);
   await service.runs();
   const reboots = ['pve3', 'pve2', 'pve1'].map((node) => `root-reboots: ${node} is about to reboot`);
-  assert.deepEqual(told, [...reboots, 'root: attic failed, 3 nodes and 1 machine patched']);
+  assert.deepEqual(reported, [...reboots, 'root: attic failed, 3 nodes and 1 machine patched']);
   assert.doesNotMatch((await service.calls(['metrics'])).out, /proxroll_last_success/);
 });
 
-test('a machine that was taken out must leave the metrics, though journals still name it', async () => {
+test('drops a removed machine from the metrics, although journals still mention it', async () => {
   bulbs.set('attic', 'broken').set('hall', 'old');
   const service = await cluster();
   await service.runs();
@@ -72,7 +72,7 @@ test('a machine that was taken out must leave the metrics, though journals still
   assert.match((await service.calls(['metrics'])).out, /proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1/);
 });
 
-for (const [bulb, told] of [
+for (const [bulb, reported] of [
   ['odd at a look', /attic proxroll hit an internal error while working on attic: RangeError: attic gives a damaged date/],
   [
     'odd in its turn',
@@ -83,16 +83,16 @@ for (const [bulb, told] of [
     /attic does not light .* its changes could not be undone: proxroll hit an internal error while working on attic: RangeError/,
   ],
 ] as const)
-  test(`an error that nobody expected must end the turn of its machine only, and be called a bug there: ${bulb}`, async () => {
+  test(`fails only the affected machine on an unexpected error, and reports it as a bug: ${bulb}`, async () => {
     bulbs.set('attic', bulb).set('hall', 'old');
     const service = await cluster(true);
     await service.runs();
     assert.equal(bulbs.get('hall'), 'new');
-    assert.match((await service.calls(['report'])).out.replaceAll(/\s+/g, ' '), told);
+    assert.match((await service.calls(['report'])).out.replaceAll(/\s+/g, ' '), reported);
     assert.match(service.log, /a bug: RangeError: attic gives a damaged date \/ at .*stage\.ts.*machine=attic/);
   });
 
-test('who asks for one node must get nothing else', async () => {
+test('skips the stage when a single node is requested', async () => {
   bulbs.set('hall', 'old');
   const service = await cluster();
   assert.doesNotMatch((await service.calls(['plan', '--node', 'pve2'])).out, /hall/);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { formatConfigProblem, parseConfigText } from '../../../src/config/load.ts';
 import { omitConfigSource } from '../without-source.ts';
 
-const household = `windows: ['sun 03:00-07:00']
+const exampleConfig = `windows: ['sun 03:00-07:00']
 time_zone: Europe/Berlin
 guests:
   default: shutdown
@@ -130,19 +130,19 @@ function meaning(text: string): unknown {
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
-test('the household itself must be taken', () => assert.ok('config' in parseConfigText(household, 'c')));
+test('accepts the unmodified example configuration', () => assert.ok('config' in parseConfigText(exampleConfig, 'c')));
 
 for (const [plain, ...others] of sameMeaning)
-  test(`all these must mean ${JSON.stringify(plain.trim())}: ${others.map((text) => JSON.stringify(text.trim())).join(', ')}`, () => {
-    assert.ok(household.includes(plain));
+  test(`treats these as ${JSON.stringify(plain.trim())}: ${others.map((text) => JSON.stringify(text.trim())).join(', ')}`, () => {
+    assert.ok(exampleConfig.includes(plain));
     for (const other of others) {
-      const found = meaning(household.replace(plain, () => other));
-      assert.deepEqual(found, meaning(household), other);
+      const found = meaning(exampleConfig.replace(plain, () => other));
+      assert.deepEqual(found, meaning(exampleConfig), other);
     }
   });
 
 /** These values are ambiguous or meaningless. Each must be reported at its line, with a suggestion. */
-const told: readonly (readonly [plain: string, other: string, problem: string])[] = [
+const rejected: readonly (readonly [plain: string, other: string, problem: string])[] = [
   [
     '[systemctl, reload, nginx]',
     'nginx -t && nginx -s reload',
@@ -211,12 +211,12 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
   ['drain: 90', 'drain: 1,5', 'a comma ends the value of drain: put a list of values in [ ], or quote a value that contains a comma'],
   ['copied_disks_gib: 2048', 'copied_disks_gib: 2.048', '2.048 could be 2.048 or 2048: write the number without a dot'],
 ];
-for (const [plain, other, problem] of told)
-  test(`${JSON.stringify(other.trim())} must be told with what to write`, () => {
-    assert.ok(household.includes(plain));
-    const line = household.slice(0, household.indexOf(plain)).split('\n').length;
+for (const [plain, other, problem] of rejected)
+  test(`rejects ${JSON.stringify(other.trim())} with a suggestion`, () => {
+    assert.ok(exampleConfig.includes(plain));
+    const line = exampleConfig.slice(0, exampleConfig.indexOf(plain)).split('\n').length;
     const found = parseConfigText(
-      household.replace(plain, () => other),
+      exampleConfig.replace(plain, () => other),
       'c',
     );
     assert.deepEqual('problems' in found ? found.problems.map(({ line: at, what }) => [at, what]) : found, [[line, problem]]);

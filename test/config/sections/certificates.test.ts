@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findUnwritableCertificateFiles } from '../../../src/config/sections/certificates.ts';
 
-test('files that the service cannot write on its own node must be named, and those of other machines not', () => {
+test('reports files that the service cannot write on the local node, but not those on other machines', () => {
   const files = (on: string | number, certificate: string) => ({
     files: { on, certificate, key: '/etc/web.key', reload: ['true'], port: 443 },
   });

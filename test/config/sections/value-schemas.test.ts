@@ -32,13 +32,13 @@ const same: readonly [what: string, written: readonly string[], plain: string][]
 ];
 for (const [what, written, plain] of same)
   for (const text of written)
-    test(`${what} must mean the same in each form: ${text.trim()}`, () => {
+    test(`parses every form of ${what} to the same value: ${text.trim()}`, () => {
       const wanted = meaning(plain);
       assert.ok(!Array.isArray(wanted), String(wanted));
       assert.deepEqual(meaning(text), wanted);
     });
 
-test('another port of ssh must be used, whether it is a key of its own or stands behind the address', () => {
+test('uses a custom SSH port from its own key or from the address', () => {
   const text = `guests: { patch: { 110: { name: a, ssh: 'admin@192.0.2.10:2222' }, 111: { name: b, ssh: 'root@[2001:db8::5]:2222' } } }
 machines: { nas: { kind: omv, host: 192.0.2.5, port: 2022 }, box: { kind: linux, host: 192.0.2.5 } }
 `;

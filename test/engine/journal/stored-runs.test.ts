@@ -118,9 +118,9 @@ test('reads only the newest run and those that need attention, even with years o
       whole.push(path);
       return store.read(path);
     };
-    const standing = await readLatestAndUnfinishedRuns({ ...bound(store), read });
+    const relevantRuns = await readLatestAndUnfinishedRuns({ ...bound(store), read });
     assert.deepEqual(
-      standing.map(({ run, readable }) => [run, readable]),
+      relevantRuns.map(({ run, readable }) => [run, readable]),
       [
         [names[3], true],
         [names[20], false],

@@ -18,14 +18,14 @@ const minuteMs = 60_000;
 function cluster() {
   const clock = new VirtualClock();
   const world = new World(presetWorlds['three-nodes'] ?? { nodes: {} }, clock, new SeededRandom(0));
-  const siteOf = (node: string): Runtime => {
+  const runtimeOf = (node: string): Runtime => {
     const ports = { shell: createSimShell(world, { ownNode: node }), clock, random: world.random, store: new SimDisk(clock).open() };
     return { ports: ports as never, config: configSchema.parse({}), version: '0.1.0', stages: allStages };
   };
   const take = async (node: string, run: string) => {
-    const site = siteOf(node);
+    const runtime = runtimeOf(node);
     const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '', onLongWait: () => Promise.resolve() };
-    return acquireClusterLock(site, await discoverCluster(site), run, wait);
+    return acquireClusterLock(runtime, await discoverCluster(runtime), run, wait);
   };
   return { clock, world, take };
 }

@@ -16,7 +16,7 @@ const scenario = parseScenario(
 
 /** Stops the process at the given call, and returns how many milliseconds it kept running and how it ended. */
 async function stoppedAt(call: number, hung?: string): Promise<{ readonly ms: number; readonly end: string } | undefined> {
-  let toldMs: number | undefined;
+  let signalledAtMs: number | undefined;
   let elapsed = () => 0;
   let ended: { ms: number; end: string } | undefined;
   let calls = 0;
@@ -25,7 +25,8 @@ async function stoppedAt(call: number, hung?: string): Promise<{ readonly ms: nu
     async (ports, life) => {
       elapsed = () => ports.clock.elapsed();
       const ending = await runProxrollAgent(ports, life);
-      if (toldMs !== undefined) ended ??= { ms: elapsed() - toldMs, end: ending.kind === 'paused' ? (ending.code ?? '') : ending.kind };
+      if (signalledAtMs !== undefined)
+        ended ??= { ms: elapsed() - signalledAtMs, end: ending.kind === 'paused' ? (ending.code ?? '') : ending.kind };
       return ending;
     },
     {
@@ -33,7 +34,7 @@ async function stoppedAt(call: number, hung?: string): Promise<{ readonly ms: nu
         ({ person, world }) => ({
           before: () => {
             if (++calls !== call) return undefined;
-            toldMs = elapsed();
+            signalledAtMs = elapsed();
             if (hung !== undefined) world.node(hung).hung = true;
             person({ kind: 'terminates' });
             return undefined;
@@ -51,16 +52,16 @@ for (const [what, hung, stride] of [
 ] as const)
   test(`honours systemctl stop within TimeoutStopSec, ${what}`, async () => {
     const slow: string[] = [];
-    let heard = 0;
+    let callCount = 0;
     for (let at = 0; ; at++) {
       if (!isTestCaseSelected(at)) continue;
       const call = 5 + at * stride;
       const stopped = await stoppedAt(call, hung);
       if (stopped === undefined) break;
-      heard += 1;
+      callCount += 1;
       if (stopped.ms > allowedMs * 0.9 || !['asked', 'leaving', 'finished', 'blocked'].includes(stopped.end))
         slow.push(`call ${call}: ${stopped.end} after ${stopped.ms / 1000} s`);
     }
     assert.deepEqual(slow, []);
-    assert.ok(heard > (runsAllTestCases ? 10 : 3), `${heard}`);
+    assert.ok(callCount > (runsAllTestCases ? 10 : 3), `${callCount}`);
   });

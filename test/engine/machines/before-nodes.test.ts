@@ -28,8 +28,8 @@ function container(vmid: number, updates: readonly string[], words = restarting,
   return { stage: 'guests', node, steps: words.split(' ').map(step), precheck: step('precheck'), gets: [], restart: 'due', set, ...more };
 }
 
-function schedule(machines: readonly PlannedMachine[], way: EvacuationMethod = 'shutdown'): readonly MachinePlan[] {
-  const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, way }));
+function schedule(machines: readonly PlannedMachine[], method: EvacuationMethod = 'shutdown'): readonly MachinePlan[] {
+  const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, way: method }));
   const set = { changes: [], removals: [], keptBack: [] };
   const track: NodePlan = { node: 'pve1', steps: [], set, rebootReasons: [], drained: true, guests };
   return scheduleGuestsAroundNodes(machines, { tracks: [track] });
@@ -38,7 +38,7 @@ function schedule(machines: readonly PlannedMachine[], way: EvacuationMethod = '
 const [first, second] = [container(120, ['libc6=2']), container(121, ['libc6=2'])];
 const nothingYet = { verified: [], failed: [] };
 
-test('gives a whole turn to a guest whose update another guest gets too', () => {
+test('patches a guest in one turn if another guest gets the same update', () => {
   assert.equal(chooseGuestPatchModeBeforeNodes(first, [first, second], nothingYet), 'whole');
 });
 
@@ -46,7 +46,7 @@ test('splits the turn once the update is verified', () => {
   assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [first], failed: [] }), 'split');
 });
 
-test('gives a whole turn to the next guest when the first one failed', () => {
+test('patches the next guest in one turn if the first one failed', () => {
   assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [], failed: [first] }), 'whole');
 });
 
@@ -92,7 +92,7 @@ test('names the guest that restarts twice for the others', () => {
 });
 
 const withSnapshot = 'look snapshot upgrade restart prove';
-const exceptions: readonly (readonly [because: string, machine: PlannedMachine, way: EvacuationMethod])[] = [
+const exceptions: readonly (readonly [because: string, machine: PlannedMachine, method: EvacuationMethod])[] = [
   ['others need it', container(120, [], restarting, { alone: true }), 'shutdown'],
   [
     'an automatic rollback is only possible shortly after the snapshot',
@@ -106,9 +106,9 @@ const exceptions: readonly (readonly [because: string, machine: PlannedMachine, 
     'shutdown',
   ],
 ];
-for (const [because, machine, way] of exceptions)
+for (const [because, machine, method] of exceptions)
   test(`patches a guest after the nodes, and says so, when ${because}`, () => {
-    const [track] = schedule([machine], way);
+    const [track] = schedule([machine], method);
     assert.equal(track?.beforeNodes, undefined);
     assert.equal(track?.note, `restarts twice (when its node reboots and after its own upgrade), because ${because}`);
   });

@@ -34,13 +34,13 @@ test('lists a package once, with all nodes that get it', () => {
 });
 
 test('reports why a changelog is unavailable, and still returns the others', async () => {
-  const said = shell((wanted) => {
+  const fakeShell = shell((wanted) => {
     if (wanted.startsWith('bash=')) throw new ShellError('no-answer', 'pve1', ['apt-get'], 'took longer than 20 s');
     if (wanted.startsWith('dbus='))
       return answer(100, '', 'E: Failed to fetch https://x.example/c  Changelog unavailable for dbus=1 (Could not resolve x.example)\n');
     return answer(0, 'libc6 (9:9) trixie; urgency=medium\n\n  * fixed\n', '');
   });
-  const found = await fetchPlanChangelogs({ shell: said, host }, plan(track('pve1', 'bash', 'dbus', 'libc6')), clock(0));
+  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, plan(track('pve1', 'bash', 'dbus', 'libc6')), clock(0));
   assert.deepEqual(
     found.map(({ name, changelog }) => [name, changelog.known ? changelog.value.slice(0, 11) : changelog.why.replace(/^.*took/, 'took')]),
     [
@@ -53,8 +53,8 @@ test('reports why a changelog is unavailable, and still returns the others', asy
 
 test('fetches no more changelogs after the timeout', async () => {
   let asked = 0;
-  const said = shell(() => ((asked += 1), answer(0, '', '')));
-  const found = await fetchPlanChangelogs({ shell: said, host }, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
+  const fakeShell = shell(() => ((asked += 1), answer(0, '', '')));
+  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
   assert.equal(asked, 2);
   assert.equal(found.length, 6);
   assert.match(found.map(({ changelog }) => (changelog.known ? '' : changelog.why)).join(), /timed out/);
@@ -62,9 +62,9 @@ test('fetches no more changelogs after the timeout', async () => {
 
 test('never passes package names from a guest to apt on the local node', async () => {
   const asked: string[] = [];
-  const said = shell((wanted) => (asked.push(wanted), answer(0, '', '')));
+  const fakeShell = shell((wanted) => (asked.push(wanted), answer(0, '', '')));
   const guest = { stage: 'guests', node: 'web', steps: [], gets: [], set: packageSet('dbus', 'nginx') };
-  const found = await fetchPlanChangelogs({ shell: said, host }, { ...plan(track('pve1', 'dbus')), machines: [guest] }, clock(0));
+  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, { ...plan(track('pve1', 'dbus')), machines: [guest] }, clock(0));
   assert.deepEqual(
     found.map(({ name, nodes, changelog }) => [name, nodes, changelog.known]),
     [

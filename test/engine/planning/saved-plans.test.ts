@@ -14,15 +14,15 @@ function folder() {
   return new SimDisk({ now: () => 0, after: (_ms, wake) => (queueMicrotask(wake), () => undefined) }).open();
 }
 
-const site = clusterState({ nodes: buildThreeNodes() });
-const plan = buildClusterPlan(site, config(), []);
+const state = clusterState({ nodes: buildThreeNodes() });
+const plan = buildClusterPlan(state, config(), []);
 
 test('computes the same digest for the same cluster, regardless of free memory and time', () => {
   const fuller = buildThreeNodes().map(({ name }) =>
     node(name, { facts: { pending: kernelPending, memory: knownValue({ totalBytes: 64 * 1024 ** 3, availableBytes: 31 * 1024 ** 3 }) } }),
   );
   assert.equal(
-    computePlanDigest(buildClusterPlan(clusterState({ nodes: fuller, takenAtMs: site.takenAtMs + 60_000 }), config(), [])),
+    computePlanDigest(buildClusterPlan(clusterState({ nodes: fuller, takenAtMs: state.takenAtMs + 60_000 }), config(), [])),
     computePlanDigest(plan),
   );
 });
@@ -49,14 +49,14 @@ const changes: readonly [what: string, plan: Plan, difference: RegExp][] = [
     ),
     /^new: pve1: vm 104: live-migration, /m,
   ],
-  ['a policy', buildClusterPlan(site, config({ guests: { by_vmid: { 102: 'shutdown' } } }), []), /^new: pve2: vm 102: shutdown/m],
-  ['a node that is left out', buildClusterPlan(site, config({ excluded_nodes: ['pve3'] }), []), /^new: pve3: not planned: excluded/m],
+  ['a policy', buildClusterPlan(state, config({ guests: { by_vmid: { 102: 'shutdown' } } }), []), /^new: pve2: vm 102: shutdown/m],
+  ['a node that is left out', buildClusterPlan(state, config({ excluded_nodes: ['pve3'] }), []), /^new: pve3: not planned: excluded/m],
 ];
 for (const [what, other, difference] of changes)
   test(`changes the digest for ${what}, and names the difference`, () => {
     assert.notEqual(computePlanDigest(other), computePlanDigest(plan));
-    const told = diffPlans(plan, other).map((each) => `${each.change}: ${each.about}: ${each.what}`);
-    assert.match(told.join('\n'), difference);
+    const differences = diffPlans(plan, other).map((each) => `${each.change}: ${each.about}: ${each.what}`);
+    assert.match(differences.join('\n'), difference);
   });
 
 test('finds a saved plan by its digest', async () => {

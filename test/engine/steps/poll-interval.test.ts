@@ -14,7 +14,7 @@ const cases: readonly [obligation: string, waitedMs: number, pauseMs: number][] 
 for (const [obligation, waited, expected] of cases) test(obligation, () => assert.equal(getPollIntervalMs(waited, 1000), expected));
 
 /** Returns the virtual times of the longest series of commands with this prefix that has no gap of a minute. */
-async function looksIn(name: string, command: string): Promise<readonly number[]> {
+async function getPollTimes(name: string, command: string): Promise<readonly number[]> {
   const rows: number[][] = [];
   await runScenario(readSweepScenario(name).scenario, runProxrollAgent, {
     hooks: [
@@ -34,12 +34,12 @@ async function looksIn(name: string, command: string): Promise<readonly number[]
 }
 
 test('polls an unhealthy node frequently at first, and then backs off', async () => {
-  const looksMs = await looksIn('node-returns-with-a-silent-lrm', 'systemctl is-active');
-  const [firstMs = 0] = looksMs;
-  const close = looksMs.filter((atMs) => atMs - firstMs < 60_000).length;
+  const pollTimesMs = await getPollTimes('node-returns-with-a-silent-lrm', 'systemctl is-active');
+  const [firstMs = 0] = pollTimesMs;
+  const close = pollTimesMs.filter((atMs) => atMs - firstMs < 60_000).length;
   assert.ok(close >= 20, `${close} looks in the first minute`);
   // The last poll happens at the deadline.
-  const late = looksMs.slice(0, -1).filter((atMs) => atMs - firstMs > 6 * 60_000);
+  const late = pollTimesMs.slice(0, -1).filter((atMs) => atMs - firstMs > 6 * 60_000);
   assert.ok(late.length > 30, `${late.length} looks after six minutes`);
   for (const [index, atMs] of late.slice(1).entries()) {
     const gapMs = atMs - (late[index] ?? 0);
@@ -48,9 +48,9 @@ test('polls an unhealthy node frequently at first, and then backs off', async ()
 });
 
 test('does not query the location of all guests while migrations are running', async () => {
-  const looksMs = await looksIn('settled-three-nodes', 'grep -rsH  /etc/pve/.members');
-  const [firstMs = 0] = looksMs;
-  const inTheFirstMinute = looksMs.filter((atMs) => atMs - firstMs < 60_000).length;
+  const pollTimesMs = await getPollTimes('settled-three-nodes', 'grep -rsH  /etc/pve/.members');
+  const [firstMs = 0] = pollTimesMs;
+  const inTheFirstMinute = pollTimesMs.filter((atMs) => atMs - firstMs < 60_000).length;
   // There are three discoveries, plus one query before and one after the first node's guest leaves.
   assert.equal(inTheFirstMinute, 5);
 });

@@ -16,8 +16,8 @@ test('gives every step a timeout and at least one attempt', () => {
 });
 
 test('tolerates an unreachable node only in reboots and in steps that run on the local node', () => {
-  const heard = kinds.filter((kind) => getStepLimits(traitsByStepKind[kind], configSchema.parse({})).silenceMs !== undefined);
-  assert.deepEqual(heard.sort(), ['clean-up', 'drain', 'fetch', 'refresh', 'return', 'stop-guests', 'upgrade']);
+  const matchingKinds = kinds.filter((kind) => getStepLimits(traitsByStepKind[kind], configSchema.parse({})).silenceMs !== undefined);
+  assert.deepEqual(matchingKinds.sort(), ['clean-up', 'drain', 'fetch', 'refresh', 'return', 'stop-guests', 'upgrade']);
 });
 
 const raised: readonly [config: object, kind: NodeStepKind, deadlineMin: number, attempts: number][] = [

@@ -34,9 +34,9 @@ for (const [error, what, next] of cases)
   });
 
 test('warns about an unreachable node within a minute, but not about a brief interruption', () => {
-  const dark = failure('unreachable');
-  assert.equal(createUnresponsiveHostWarning(dark, 20_000, 600_000, ', in the middle of x'), undefined);
-  assert.deepEqual(createUnresponsiveHostWarning(dark, 45_000, 600_000, ', in the middle of x'), {
+  const unreachable = failure('unreachable');
+  assert.equal(createUnresponsiveHostWarning(unreachable, 20_000, 600_000, ', in the middle of x'), undefined);
+  assert.deepEqual(createUnresponsiveHostWarning(unreachable, 45_000, 600_000, ', in the middle of x'), {
     type: 'warned',
     subject: 'pve2',
     what: 'pve2 does not answer any more, in the middle of x',
@@ -57,11 +57,11 @@ test('blames the node if a guest cannot be reached through it, and otherwise the
 });
 
 test('withdraws only the matching warning when the node responds again', async () => {
-  const dark = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
-  assert.ok(dark);
-  const said: RunEvent[] = [dark, { ...dark, what: 'another thing' }];
-  await withdrawWarning(dark, hostReachableAgainMessage, { record: (event) => Promise.resolve(void said.push(event)) });
-  const { warnings } = toRunState([...untilReboot, ...said.map((event): TimedEvent => [800, event])]);
+  const unreachable = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
+  assert.ok(unreachable);
+  const events: RunEvent[] = [unreachable, { ...unreachable, what: 'another thing' }];
+  await withdrawWarning(unreachable, hostReachableAgainMessage, { record: (event) => Promise.resolve(void events.push(event)) });
+  const { warnings } = toRunState([...untilReboot, ...events.map((event): TimedEvent => [800, event])]);
   assert.deepEqual(
     warnings.map(({ what }) => what),
     ['another thing'],

@@ -18,15 +18,15 @@ function waiter(): { readonly clock: VirtualClock; readonly who: RemoteWorkWaitC
 }
 
 /** Measures a ten-second sleep during which a unit on pve2 reports the given result after three seconds. */
-async function sleptMs(told: RemoteWorkWaitResult, host?: string): Promise<readonly number[]> {
+async function sleptMs(result: RemoteWorkWaitResult, host?: string): Promise<readonly number[]> {
   const { clock, who } = waiter();
   let asked = 0;
-  const wait = () => clock.sleep(3000).then((): RemoteWorkWaitResult => (++asked, told));
+  const wait = () => clock.sleep(3000).then((): RemoteWorkWaitResult => (++asked, result));
   const lasted: number[] = [];
   const sleeps = async (): Promise<void> => {
     for (let time = 0; time < 2; time++) {
       const began = clock.elapsed();
-      if (told !== 'ended' || time === 0) watchRemoteWork('pve2', 'upgrade', wait, who);
+      if (result !== 'ended' || time === 0) watchRemoteWork('pve2', 'upgrade', wait, who);
       await sleepUntilRemoteWorkEnds(10_000, who, host);
       lasted.push(clock.elapsed() - began);
     }
@@ -80,11 +80,11 @@ test('reports a completion only to the first caller that asks', async () => {
 
 test('causes no listener warning in a run of more than ten nodes', async () => {
   const warnings: string[] = [];
-  const heard = ({ name }: Error) => void warnings.push(name);
-  process.on('warning', heard);
+  const onWarning = ({ name }: Error) => void warnings.push(name);
+  process.on('warning', onWarning);
   const names = Array.from({ length: 12 }, (_, at) => `pve${at + 1}`);
   await simulateFinishedRun({ nodes: Object.fromEntries(names.map((name) => [name, {}])) }, 0);
   await new Promise((resolve) => setImmediate(resolve));
-  process.off('warning', heard);
+  process.off('warning', onWarning);
   assert.deepEqual(warnings, []);
 });

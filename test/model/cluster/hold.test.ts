@@ -4,13 +4,13 @@ import { findActiveHold, formatHoldFile, formatHoldSummary, isProxrollHoldFile, 
 
 const nowMs = Date.parse('2026-03-01T04:00:00Z');
 const over = { path: '/etc/proxroll/hold', text: 'until: 2026-02-01T06:00Z\nreason: new disk' };
-const site = { path: '/srv/maintenance', text: '' };
+const holdFile = { path: '/srv/maintenance', text: '' };
 
 test('ignores an expired hold, but still finds another active one', () => {
   assert.equal(findActiveHold([], nowMs), 'none');
   assert.equal(findActiveHold([over], nowMs), 'none');
-  assert.equal(findActiveHold([over, site], nowMs), site);
-  assert.equal(findActiveHold([site, over], nowMs), site);
+  assert.equal(findActiveHold([over, holdFile], nowMs), holdFile);
+  assert.equal(findActiveHold([holdFile, over], nowMs), holdFile);
 });
 
 test('parses common expiry formats, and treats an invalid expiry as no expiry', () => {

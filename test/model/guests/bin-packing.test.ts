@@ -7,11 +7,11 @@ const bins = [
   { name: 'b', roomBytes: 19 },
   { name: 'c', roomBytes: 13 },
 ];
-const parcels = (...sizes: readonly number[]): readonly PackingItem[] =>
+const itemsOfSizes = (...sizes: readonly number[]): readonly PackingItem[] =>
   sizes.map((bytes, id) => ({ id, bytes, allowed: ['a', 'b', 'c'] }));
 
 test('finds a packing by search when the greedy heuristics fail', () => {
-  const { placed, unplaced } = packIntoBins(parcels(10, 10, 9, 8, 7, 5), bins);
+  const { placed, unplaced } = packIntoBins(itemsOfSizes(10, 10, 9, 8, 7, 5), bins);
   assert.deepEqual(unplaced, []);
   assert.deepEqual([placed.get(0) === placed.get(3) || placed.get(1) === placed.get(3), placed.get(4), placed.get(5)], [true, 'c', 'c']);
 });
@@ -28,7 +28,7 @@ test('places an item only in an allowed bin', () => {
 });
 
 test('returns the unplaced items largest first, and places the rest', () => {
-  const { placed, unplaced } = packIntoBins(parcels(20, 30, 5), bins);
+  const { placed, unplaced } = packIntoBins(itemsOfSizes(20, 30, 5), bins);
   assert.deepEqual(
     unplaced.map((parcel) => parcel.bytes),
     [30, 20],

@@ -17,11 +17,11 @@ const forbidden = [
   'pve-kernel-6.14.8-2-pve',
 ];
 for (const name of forbidden)
-  test(`${name} must not be removed`, () =>
+  test(`protects ${name} from removal`, () =>
     assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: ['libfoo1', name] }, '6.14.8-2-pve'), [name]));
 
 for (const name of ['libfoo1', 'proxmox-kernel-6.8.12-1-pve-signed', 'python3-ceph-argparse'])
-  test(`${name} may be removed`, () =>
+  test(`allows the removal of ${name}`, () =>
     assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve'), []));
 
 test('still protects essential packages if the running kernel is unknown', () =>
@@ -37,5 +37,5 @@ const surprising: readonly (readonly [name: string, allowed: readonly string[], 
   ['pve-kernel-helper', [], true],
 ];
 for (const [name, allowed, surprises] of surprising)
-  test(`the removal of ${name} must ${surprises ? '' : 'not '}be asked about${allowed.length === 0 ? '' : ` where ${allowed.join()} is allowed`}`, () =>
+  test(`${surprises ? 'asks' : 'does not ask'} before removing ${name}${allowed.length === 0 ? '' : ` where ${allowed.join()} is allowed`}`, () =>
     assert.deepEqual(findUnexpectedRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve', allowed), surprises ? [name] : []));

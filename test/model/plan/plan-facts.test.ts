@@ -243,7 +243,7 @@ test('describes up to five differences and counts the rest', () => {
   assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a b c d e f')), `${five}; and 1 more`);
 });
 
-test('says so when the earlier plan is not kept', () => {
+test('reports that the earlier plan is no longer stored', () => {
   assert.equal(
     describePlanDifferences('0123456789ab', undefined, buildTestPlan()),
     'plan 0123456789ab was not found on this node; the current plan is e1ff2239af0f',

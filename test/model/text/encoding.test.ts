@@ -20,13 +20,14 @@ for (const [how, bytes] of saved)
     assert.equal(findEncodingProblem(decodeTextFile(bytes)), undefined);
   });
 
-const unreadable: readonly [how: string, bytes: Uint8Array, said: RegExp][] = [
+const unreadable: readonly [how: string, bytes: Uint8Array, message: RegExp][] = [
   ['Latin-1', Buffer.from(text, 'latin1'), /^contains a character that is not valid UTF-8/],
   ['UTF-16 without a byte-order mark', utf16(text), /^is not UTF-8 text \(UTF-16/],
   ['UTF-16 that ends in the middle of a letter', utf16(`\ufeff${text}`).subarray(0, -1), /^contains a character/],
 ];
-for (const [how, bytes, said] of unreadable)
-  test(`detects an encoding problem in text saved as ${how}`, () => assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', said));
+for (const [how, bytes, message] of unreadable)
+  test(`detects an encoding problem in text saved as ${how}`, () =>
+    assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', message));
 
 test('normalizes a file printed by a command, whatever its encoding and line endings', () => {
   const hold = 'until: 2026-12-01\nreason: disk';

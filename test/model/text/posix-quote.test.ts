@@ -55,18 +55,18 @@ function drawnWords(count: number): readonly string[] {
 }
 
 for (const shell of ['/bin/sh', '/bin/bash'])
-  test(`${shell} reads every word back as it was`, () => {
+  test(`${shell} parses every quoted word back unchanged`, () => {
     const words = [...NASTY, ...OTHERS, ...drawnWords(2000)];
     assert.deepEqual(readBack(shell, words), words);
   });
 
-test('what was quoted twice is read back twice', () => {
+test('preserves words through two levels of quoting', () => {
   const words = drawnWords(200);
   const [once] = readBack('/bin/sh', [posixQuoteAll(words)]);
   assert.equal(once, posixQuoteAll(words));
 });
 
-test('plain words stay readable', () => {
+test('leaves plain words unquoted', () => {
   assert.equal(
     posixQuoteAll(['systemctl', 'show', 'a@b.service', '--property=LoadState']),
     'systemctl show a@b.service --property=LoadState',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRedactor, redactLikelySecrets } from '../../../src/model/text/redact.ts';
 
-const slips: readonly [text: string, left: string][] = [
+const cases: readonly [text: string, left: string][] = [
   ['GET https://me:hunter2@repo.example/x', 'GET https://[secret]@repo.example/x'],
   ['https://me:p@ss@repo.example', 'https://[secret]@repo.example'],
   ['mount //me:hunter2@nas/share', 'mount //[secret]@nas/share'],
@@ -15,7 +15,7 @@ const slips: readonly [text: string, left: string][] = [
   ['POST https://chat.example/api/webhooks/1/hunter2', 'POST https://chat.example/[secret]'],
   ['-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----\nnext', '[secret]\nnext'],
 ];
-for (const [text, left] of slips)
+for (const [text, left] of cases)
   test(`redacts only the secret in external text: ${left.replaceAll('\n', ' ')}`, () => {
     assert.equal(redactLikelySecrets(text), left);
     // Redaction must be idempotent, because a report may quote a log that is already redacted.

@@ -33,7 +33,7 @@ const texts: readonly [text: string, days: string | undefined, from?: number, to
   ['mon-tue-wed 04:00-05:00', undefined],
 ];
 for (const [text, days, from, to] of texts)
-  test(`the window '${text}' must ${days === undefined ? 'be refused' : `open on ${days}`}`, () => {
+  test(`the window '${text}' ${days === undefined ? 'is refused' : `opens on ${days}`}`, () => {
     const window = parseMaintenanceWindow(text);
     assert.equal(window?.days.join(','), days);
     if (days !== undefined) assert.deepEqual([window?.fromMinute, window?.toMinute], [from, to]);
@@ -155,4 +155,4 @@ for (const [text, plain] of [
   ['wed, mon, fri 1-2', 'Mon, Wed, Fri 01:00-02:00'],
   ['daily 1-2', 'every day 01:00-02:00'],
 ] as const)
-  test(`${text} must be shown as ${plain}`, () => assert.equal(formatMaintenanceWindow(text), plain));
+  test(`formats ${text} as ${plain}`, () => assert.equal(formatMaintenanceWindow(text), plain));

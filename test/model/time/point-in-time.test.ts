@@ -14,7 +14,7 @@ function inZone<T>(zone: string, work: () => T): T {
 }
 
 /** Returns the parsed time in UTC, or the error message. */
-function said(text: string, now: string): string {
+function parseToText(text: string, now: string): string {
   const point = parsePointInTime(text, Date.parse(now));
   return 'ms' in point ? `${new Date(point.ms).toISOString().slice(0, 16)}Z` : point.wrong;
 }
@@ -51,7 +51,7 @@ const understood: readonly [text: string, utc: string][] = [
   ['1d 12h', '2026-12-03T21:30Z'],
 ];
 for (const [text, utc] of understood)
-  test(`parses '${text}'`, () => inZone('Europe/Berlin', () => assert.equal(said(text, wednesday), utc)));
+  test(`parses '${text}'`, () => inZone('Europe/Berlin', () => assert.equal(parseToText(text, wednesday), utc)));
 
 const refused: readonly [text: string, why: RegExp][] = [
   ['2027-02-30', /^2027-02-30 is not a valid date$/],
@@ -66,7 +66,7 @@ const refused: readonly [text: string, why: RegExp][] = [
     /is not understood$/,
   ]),
 ];
-for (const [text, why] of refused) test(`rejects '${text}'`, () => assert.match(said(text, wednesday), why));
+for (const [text, why] of refused) test(`rejects '${text}'`, () => assert.match(parseToText(text, wednesday), why));
 
 const changes: readonly [obligation: string, text: string, now: string, utc: string][] = [
   ['a day must end at the same time of day although the clock goes forward', '1d', '2026-03-28T09:30Z', '2026-03-29T08:30Z'],
@@ -76,4 +76,4 @@ const changes: readonly [obligation: string, text: string, now: string, utc: str
   ['the time after the change must be by the new clock', 'sunday 04:00', '2026-10-24T09:30Z', '2026-10-25T03:00Z'],
 ];
 for (const [obligation, text, now, utc] of changes)
-  test(obligation, () => inZone('Europe/Berlin', () => assert.equal(said(text, now), utc)));
+  test(obligation, () => inZone('Europe/Berlin', () => assert.equal(parseToText(text, now), utc)));

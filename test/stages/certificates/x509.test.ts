@@ -26,7 +26,7 @@ test('accepts a valid certificate with or without the root in its chain', () => 
   assert.deepEqual(findCertificateProblems({ certificate: `${certificate}${home.certificate}`, publicKey }, expected), []);
 });
 
-const faulty: readonly (readonly [what: string, given: Parameters<typeof findCertificateProblems>, said: readonly string[]])[] = [
+const faulty: readonly (readonly [what: string, given: Parameters<typeof findCertificateProblems>, messages: readonly string[]])[] = [
   ['of another key', [{ certificate, publicKey: derivePublicKey(foreign) }, expected], ['the certificate does not match the key']],
   [
     'without some names',
@@ -102,8 +102,8 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
     ['the CA certificate is damaged or missing'],
   ],
 ];
-for (const [what, given, said] of faulty)
-  test(`a certificate ${what} must not be served`, () => assert.deepEqual(findCertificateProblems(...given), said));
+for (const [what, given, messages] of faulty)
+  test(`refuses to serve a certificate ${what}`, () => assert.deepEqual(findCertificateProblems(...given), messages));
 
 test('reports an unusable key without quoting it', () => {
   assert.equal(findKeyPairProblem(key, certificate), undefined);

@@ -21,7 +21,7 @@ const inventory: KernelInventory = {
 const defaults: KernelRetentionInput = { scope: 'autoremove', kernels: inventory, kernelBefore: undefined, packagesInUse: [] };
 const kernels = (more: Partial<KernelInventory>) => ({ kernels: { ...inventory, ...more } });
 
-/** An apt in which each key of `depends` needs its value. */
+/** Simulates apt with packages in which each key of `depends` depends on its value. */
 function apt(unused: readonly string[], depends: Readonly<Record<string, string>> = {}): AptRemovalSimulator {
   return {
     autoremove: (kept) => Promise.resolve(removing(...unused.filter((name) => !kept.some((one) => one === name || depends[one] === name)))),

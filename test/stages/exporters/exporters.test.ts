@@ -45,7 +45,7 @@ const files: readonly (readonly [what: string, before: string, after: string])[]
   ['one in a comment', '# ARGS="--a"\n', '# ARGS="--a"\nARGS="--web.listen-address=192.0.2.5:9100"\n'],
 ];
 for (const [what, before, after] of files)
-  test(`an address must be written into ${what}, and all else stay`, () => {
+  test(`writes an address into ${what} and preserves the rest`, () => {
     assert.equal(setFlagsInDefaultsFile(before, address), after);
     assert.equal(setFlagsInDefaultsFile(after, address), after, 'a second time changes nothing');
   });

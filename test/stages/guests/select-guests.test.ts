@@ -17,14 +17,14 @@ test('selects a guest only by its exact VMID and name', () => {
   assert.deepEqual(named({}, ...guests), { machines: [], left: [] });
 });
 
-const strangers: readonly (readonly [what: string, differs: Partial<GuestFacts>, why: RegExp])[] = [
+const skippedCases: readonly (readonly [what: string, differs: Partial<GuestFacts>, why: RegExp])[] = [
   ['another name', { name: 'old' }, /expects the name web/],
   ['a template', { template: true }, /template/],
   ['stopped', { status: knownValue({ kind: 'stopped' }) }, /the guest is stopped, and only running guests are patched/],
   ['not known to run', { status: unknownValue('pve2 is silent') }, /pve2 is silent/],
 ];
-for (const [what, differs, why] of strangers)
-  test(`a guest that is ${what} must be left, with the reason`, () => {
+for (const [what, differs, why] of skippedCases)
+  test(`skips a guest that is ${what}, and gives the reason`, () => {
     const { machines, left } = named({ 101: 'web' }, guest(101, { name: 'web', ...differs }));
     assert.deepEqual(machines, []);
     assert.match(left[0]?.why ?? '', why);

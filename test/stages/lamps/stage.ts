@@ -1,10 +1,10 @@
-/** The smallest stage there can be: each lamp gets a new bulb, which is one step. */
+/** This is a minimal stage for tests: each lamp gets a new bulb in a single step. */
 import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
 import { createMachineStep, type MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
 import { catchAsSkipReason } from '../../../src/engine/steps/failures.ts';
 import type { PlannedMachine, MachineStage } from '../../../src/engine/runtime.ts';
 
-/** What its machines are; a broken one never lights, and each of the others throws something that nobody expects. */
+/** These are the stage's machines. A broken lamp never lights, and the other faulty ones throw unexpected errors. */
 export const bulbs = new Map<string, 'old' | 'new' | 'broken' | 'odd at a look' | 'odd in its turn' | 'odd afterwards'>();
 
 function throwIf(lamp: string, bulb: string): void {

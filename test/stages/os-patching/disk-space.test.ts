@@ -17,7 +17,7 @@ const disks: readonly (readonly [title: string, row: ReturnType<typeof at>, says
   ['a full /boot before any kernel comes', at('/boot', 512 * mib, 1 * mib), undefined],
 ];
 for (const [title, row, says] of disks)
-  test(`${title} must ${says === undefined ? 'not ' : ''}keep packages away`, () => {
+  test(`${title} ${says === undefined ? 'does not block' : 'blocks'} the upgrade`, () => {
     const why = findFullFileSystem([root, row], limits)?.why;
     if (says === undefined) assert.equal(why, undefined);
     else assert.match(why ?? '', says);
@@ -33,7 +33,7 @@ const boots: readonly (readonly [title: string, name: string, row: ReturnType<ty
   ['a new kernel where /boot is part of the root', 'linux-image-6.8.0-90-generic', at('/var', 4 * gib, 2 * gib), false],
 ];
 for (const [title, name, row, keeps] of boots)
-  test(`${title} must ${keeps ? '' : 'not '}keep packages away`, () => {
+  test(`${title} ${keeps ? 'blocks' : 'does not block'} the upgrade`, () => {
     const set = { ...emptyPackageSet, changes: [{ name, to: '2', origin: '' }] };
     assert.equal(findFullBootPartition([root, row], set, ['raspberrypi-kernel'], limits) !== undefined, keeps);
   });

@@ -66,14 +66,17 @@ test('needs a restart for packages installed since boot, except for a kernel in 
   assert.deepEqual(filterPackagesNeedingRestart(small.slice(0, 1), 'lxc', small), []);
 });
 
-const closed: readonly (readonly [said: string, lift: RegExp])[] = [
+const closed: readonly (readonly [message: string, lift: RegExp])[] = [
   ['No QEMU guest agent configured', /^on pve2: qm set 120 --agent 1;/],
   ['QEMU guest agent is not running', /systemctl start qemu-guest-agent/],
   ['Agent error: Command guest-exec has been disabled', /^add an SSH login for this guest to the configuration: ssh: USER@ADDRESS;/],
 ];
-for (const [said, lift] of closed)
-  test(`where nobody gets in, what would let us in must be said: ${said}`, () => {
-    assert.match(suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${said}` }) ?? '', lift);
+for (const [message, lift] of closed)
+  test(`explains how to grant access to an inaccessible machine: ${message}`, () => {
+    assert.match(
+      suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${message}` }) ?? '',
+      lift,
+    );
   });
 
 test('notes side effects in the plan, and adds the guest agent only with a restart', () => {

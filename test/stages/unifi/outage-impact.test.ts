@@ -58,7 +58,7 @@ const table: readonly (readonly [
   what: string,
   away: string,
   places: Readonly<Record<string, readonly string[]>>,
-  dark: string,
+  unreachable: string,
   against?: RegExp | undefined,
   more?: Partial<Seen>,
 ])[] = [
@@ -90,10 +90,10 @@ const table: readonly (readonly [
   ['a lone node', 'core', { a: ['core'] }, 'a'],
 ];
 
-for (const [what, away, places, dark, against, more] of table)
+for (const [what, away, places, unreachable, against, more] of table)
   test(`${what}: ${against === undefined ? 'may restart' : 'must be left alone'}`, () => {
     const found = assessDeviceOutage(away, network(places), seen(Object.keys(places).length, more));
-    assert.equal(found.nodes.join(' '), dark);
+    assert.equal(found.nodes.join(' '), unreachable);
     if (against === undefined) assert.equal(found.blocker, undefined);
     else assert.match(found.blocker?.why ?? '', against);
   });

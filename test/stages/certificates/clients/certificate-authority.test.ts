@@ -44,13 +44,13 @@ const refusals: readonly (readonly [name: string, why: string])[] = [
   ],
 ];
 for (const [name, why] of refusals)
-  test(`${name}: why step does not sign must be told in one line, without what went well before`, async () => {
+  test(`${name}: reports why step failed to sign in one line, without its progress output`, async () => {
     await assert.rejects(answered(name), (error) => error instanceof CommandFailedError && explainSigningFailure(error) === why);
   });
 
 test('reports a missing provisioner whichever flag name step uses', () => {
-  const said = toCommandResult(readRecording('appliances', 'step-no-provisioner'));
-  const answer = { ...said, stderr: said.stderr.replace('--issuer', '--provisioner') };
-  assert.notEqual(answer.stderr, said.stderr);
+  const result = toCommandResult(readRecording('appliances', 'step-no-provisioner'));
+  const answer = { ...result, stderr: result.stderr.replace('--issuer', '--provisioner') };
+  assert.notEqual(answer.stderr, result.stderr);
   assert.equal(explainSigningFailure({ answer }), 'the CA has no provisioner named nobody');
 });

@@ -56,7 +56,7 @@ before(() => {
   openssl('req', '-x509', '-passout', 'pass:secret', ...kind, '-keyout', 'closed.key', '-out', 'closed.crt');
   writeFileSync(join(authority, 'password'), 'secret\n');
 });
-// Many test files share a process, and so this hook.
+// The hook is declared here because many test files share one process.
 beforeEach(() => void mkdirSync(folder, { recursive: true, mode: 0o700 }));
 after(() => {
   for (const made of [authority, folder]) rmSync(made, { recursive: true, force: true });
@@ -139,7 +139,7 @@ test('does not follow links that a service user planted next to a key', async ()
 });
 
 test(
-  'a link of another user must be followed to files of that user alone, be it to write or to read',
+  "follows another user's symlink only to that user's files, for both reading and writing",
   { skip: process.getuid?.() !== 0 && 'only root gives files away' },
   async () => {
     const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };

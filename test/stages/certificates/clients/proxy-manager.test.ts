@@ -104,7 +104,7 @@ test('uploads a key pair and saves a host as in the recordings', async () => {
   assert.deepEqual(parts(uploaded?.body ?? ''), parts(exchange('cert-upload').asked));
 });
 
-const refused: readonly (readonly [what: string, answers: readonly string[], said: string])[] = [
+const refused: readonly (readonly [what: string, answers: readonly string[], message: string])[] = [
   ['a wrong password', ['status-after-setup', 'login-wrong-password'], 'refused: login failed for admin@home.arpa'],
   ['a second factor', ['status-after-setup', 'login-2fa'], 'refused: the account admin@home.arpa requires two-factor authentication'],
   ['a backend that starts', ['status-backend-starting'], 'silent: the API is still starting (HTTP 502)'],
@@ -116,8 +116,8 @@ const refused: readonly (readonly [what: string, answers: readonly string[], sai
     'refused: the account admin@home.arpa lacks permission for this request',
   ],
 ];
-for (const [what, answers, said] of refused)
-  test(`${what} must be told`, async () => assert.equal(await refusal(managerOf(replay(...answers)).listCertificates()), said));
+for (const [what, answers, message] of refused)
+  test(`reports ${what}`, async () => assert.equal(await refusal(managerOf(replay(...answers)).listCertificates()), message));
 
 test('logs in again, once, if the token is expired or invalid', async () => {
   for (const old of ['token-expired', 'token-garbage']) {
@@ -165,9 +165,9 @@ test('the simulator responds like the real server', async () => {
       deadlineMs: 1,
       effect: 'reads',
     } as HttpRequest;
-    const said = simulated.answer(request);
-    assert.equal(said.status, answer.status, name);
-    const [mine, real] = [said, answer].map((one) => [JSON.parse(one.body) as unknown].flat()[0]);
+    const message = simulated.answer(request);
+    assert.equal(message.status, answer.status, name);
+    const [mine, real] = [message, answer].map((one) => [JSON.parse(one.body) as unknown].flat()[0]);
     assert.deepEqual(
       keysOf(mine).filter((key) => !keysOf(real).includes(key)),
       [],

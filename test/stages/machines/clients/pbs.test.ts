@@ -36,15 +36,15 @@ test('does not count an offline or unmounted datastore as usable', () => {
 });
 
 test('compares the running version without the package revision', () => {
-  const said = (running: string) =>
+  const parseVersions = (running: string) =>
     parsed(
       pbsDaemonVersionQuery,
       JSON.stringify([
         { Package: 'proxmox-backup-server', Version: '4.1.1-1', OldVersion: '4.1.0-1', ExtraInfo: `running version: ${running}` },
       ]),
     );
-  assert.deepEqual(said('4.1.0'), { installed: '4.1.0', running: '4.1.0' });
-  assert.notEqual(said('4.0.22').running, said('4.0.22').installed);
+  assert.deepEqual(parseVersions('4.1.0'), { installed: '4.1.0', running: '4.1.0' });
+  assert.notEqual(parseVersions('4.0.22').running, parseVersions('4.0.22').installed);
 });
 
 test('ignores disabled and unscheduled jobs', () => {

@@ -23,7 +23,7 @@ for (const [before, isOn, after] of cases)
     assert.deepEqual([isGuestAgentEnabled(before), withGuestAgentEnabled(before)], [isOn, after]);
   });
 
-test('whatever else is set for the agent stays as it was', () => {
+test('preserves the other agent options', () => {
   const chance = new SeededRandom(2_026).stream('agents');
   for (let trial = 0; trial < 500; trial++) {
     const others = ['type=isa', 'type=virtio', 'freeze-fs-on-backup=0', 'fstrim_cloned_disks=1'].filter(() => chance.chance(0.5));
@@ -34,7 +34,7 @@ test('whatever else is set for the agent stays as it was', () => {
   }
 });
 
-test('the setting of a VM and the program in it are read, and their absence too', () => {
+test('reads whether the agent is enabled and whether it is installed', () => {
   assert.equal(parsed(guestAgentSettingQuery(105), 'agent: 1,type=isa\nboot: order=scsi0\n'), '1,type=isa');
   assert.equal(parsed(guestAgentSettingQuery(105), 'boot: order=scsi0\n'), undefined);
   assert.equal(parsed(guestAgentInstalledQuery, '/usr/sbin/qemu-ga\n'), true);

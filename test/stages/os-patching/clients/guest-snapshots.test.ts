@@ -12,7 +12,7 @@ for (const [name, snapshots] of [
   // The entry `current` is listed below the snapshot that was rolled back to.
   ['after-rollback', ['before', 'after']],
 ] as const)
-  test(`all snapshots must be read, and the guest as it is now is none of them: ${name}`, () => {
+  test(`reads all snapshots and skips the entry for the current state: ${name}`, () => {
     assert.deepEqual(parsed(query, readRecording('pve-9.2-guests', `qm-listsnapshot-${name}`).stdout), snapshots);
   });
 

@@ -25,7 +25,7 @@ const ports: readonly (readonly [whose: string, owner: AutostartFacts['owners'][
   ['a service that was started by hand', { pid: 7, parent: 1, service: 'shop.service' }, false],
 ];
 for (const [whose, owner, comesBack] of ports)
-  test(`the port of ${whose} ${comesBack ? 'must' : 'must not'} be missed after a restart`, () => {
+  test(`the port of ${whose} ${comesBack ? 'is' : 'is not'} expected back after a restart`, () => {
     const listeners = [{ place: '0.0.0.0:80', program: 'x', pids: [owner.pid] }];
     assert.deepEqual(listAutostartedItems({ ...nothing, listeners, owners: [owner] }), comesBack ? ['ports 0.0.0.0:80'] : []);
   });

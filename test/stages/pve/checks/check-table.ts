@@ -52,8 +52,8 @@ export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
 
 /** Returns the validation errors for the configuration lines that a finding suggests. */
 function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
-  const inWords = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
-  return [...inWords, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
+  const inlineSettings = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
+  return [...inlineSettings, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
     const loaded = parseConfigText(`${line}\n`, 'pasted');
     return 'problems' in loaded ? loaded.problems.map((problem) => problem.what) : [];
   });
@@ -74,8 +74,8 @@ export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): 
 }
 
 /** Builds the scope for one node's turn, with these temporary changes in place. */
-export function beforeNodeScope(nodeName: string, ...loans: readonly TemporaryChange[]): PreflightScope {
-  return { when: 'before-node', node: nodeName, run: 'r1', loans };
+export function beforeNodeScope(nodeName: string, ...temporaryChanges: readonly TemporaryChange[]): PreflightScope {
+  return { when: 'before-node', node: nodeName, run: 'r1', loans: temporaryChanges };
 }
 
 /** This is the cluster lock while the run under test holds it. */

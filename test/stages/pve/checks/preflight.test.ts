@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 
-test('the word of each check is used once', () => {
+test('gives each check a unique name', () => {
   const words = preflightChecks.map(([word]) => word);
   assert.deepEqual([...new Set(words)], words);
 });

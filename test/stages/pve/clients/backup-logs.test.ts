@@ -13,19 +13,19 @@ import { parsed } from '../../../clients/command-results.ts';
 const noTasks = { failedBackups: [], vmidChanges: [] };
 const missing = { exitCode: 2, stdout: '', stderr: 'grep: /var/log/vzdump: No such file or directory\n', tookMs: 1 };
 
-test('a node that never made a backup has none', () => {
+test('finds no backups on a node that never made one', () => {
   assert.deepEqual(finishedBackupsQuery.parse(missing, 'pve1'), []);
   assert.deepEqual(backupLogsQuery.parse({ ...missing, exitCode: 1 }, 'pve1'), []);
   assert.deepEqual(taskHistoryQuery.parse({ ...missing, exitCode: 1, stderr: '' }, 'pve1'), noTasks);
   assert.throws(() => finishedBackupsQuery.parse({ ...missing, stderr: 'grep: /var/log/vzdump: Input/output error\n' }, 'pve1'));
 });
 
-test('what a container has in its files is not taken for the end of a backup', () => {
+test("does not mistake a container's file names for the end of a backup", () => {
   const line = '2026-12-18 16:38:35 INFO: tar: ./INFO: Finished Backup of VM 102 (00:00:12): file changed as we read it';
   assert.deepEqual(parsed(finishedBackupsQuery, `/var/log/vzdump/lxc-101.log:${line}\n`), []);
 });
 
-test('backups are read as vzdump left them, whichever were made', () => {
+test('reads any combination of vzdump logs', () => {
   const chance = new SeededRandom(2_026).stream('backups');
   for (let trial = 0; trial < 500; trial++) {
     // Each VMID has the logs of both kinds, as after a container was replaced by a VM.

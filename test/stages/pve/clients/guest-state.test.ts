@@ -28,7 +28,7 @@ async function stateOf(vmid: number) {
   return query.parse({ exitCode, stdout, stderr: '', tookMs: 0 }, 'pve1');
 }
 
-test('a VM that runs is asked through its monitor, whatever that tells besides', async () => {
+test('queries a running VM through its monitor, and ignores unrelated output', async () => {
   const monitor = createServer((client) => {
     client.write('{"QMP": {"version": {}, "capabilities": []}}\n');
     client.once('data', () =>
@@ -45,6 +45,6 @@ test('a VM that runs is asked through its monitor, whatever that tells besides',
   }
 });
 
-test('a VM without a monitor is asked about with qm', async () => {
+test('falls back to qm for a VM without a monitor', async () => {
   assert.deepEqual(await stateOf(102), { kind: 'here', status: { kind: 'stopped' } });
 });

@@ -9,7 +9,7 @@ import { statPathsQuery } from '../../../../src/stages/pve/clients/host-paths.ts
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
-test('stat itself tells devices, folders, scripts and what is missing, links followed', () => {
+test('identifies devices, directories, scripts and missing paths with the real stat, following symlinks', () => {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-'));
   try {
     const [script, text, link, dead] = ['a script.sh', 'text', 'link', 'dead'].map((name) => join(folder, name)) as [
@@ -49,13 +49,13 @@ test('stat itself tells devices, folders, scripts and what is missing, links fol
   }
 });
 
-test('a disk is told apart from other devices', () =>
+test('distinguishes a disk from other devices', () =>
   assert.deepEqual(
     parsed(statPathsQuery(['/dev/sdb1']), '61b0 /dev/sdb1\n').get('/dev/sdb1'),
     knownValue({ kind: 'disk', executable: false }),
   ));
 
-test('a path that cannot be looked at is not taken for missing, and hides no other', () => {
+test('does not treat an inaccessible path as missing, and still reports the others', () => {
   const stderr = [
     "stat: cannot statx '/mnt/pve/nas/x': Stale file handle",
     "stat: cannot statx '/srv/x': No such file or directory",

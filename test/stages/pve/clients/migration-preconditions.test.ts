@@ -32,8 +32,8 @@ const disk = 'local:104/vm-104-disk-0.raw would be copied from local storage';
 const judged: readonly (readonly [
   obligation: string,
   capture: string,
-  way: EvacuationMethod,
-  said: Partial<MigrationObjections>,
+  method: EvacuationMethod,
+  objections: Partial<MigrationObjections>,
   who?: GuestFacts,
 ])[] = [
   ['a VM on shared storage may go anywhere', 'migrate-precond-100-running', 'live-migration', {}],
@@ -80,26 +80,31 @@ const judged: readonly (readonly [
     },
   ],
 ];
-for (const [obligation, capture, way, expected, who = guest(100)] of judged)
+for (const [obligation, capture, method, expected, who = guest(100)] of judged)
   test(obligation, () => {
-    const said = recorded(capture);
-    assert.ok(said.kind === 'said');
-    assert.deepEqual(listMigrationObjections(who, way, said.preconditions, usual, {}), { ...nothing, ...expected });
+    const objections = recorded(capture);
+    assert.ok(objections.kind === 'said');
+    assert.deepEqual(listMigrationObjections(who, method, objections.preconditions, usual, {}), { ...nothing, ...expected });
   });
 
-test('a container may go where nothing is said against it', () => {
-  const said = recorded('pvesh-lxc-migrate-precond', 'lxc');
-  assert.ok(said.kind === 'said');
-  assert.deepEqual(listMigrationObjections(guest(200, { kind: 'lxc' }), 'restart-migration', said.preconditions, usual, {}), nothing);
+test('allows a container on any node without an objection', () => {
+  const objections = recorded('pvesh-lxc-migrate-precond', 'lxc');
+  assert.ok(objections.kind === 'said');
+  assert.deepEqual(listMigrationObjections(guest(200, { kind: 'lxc' }), 'restart-migration', objections.preconditions, usual, {}), nothing);
 });
 
-test('a lock, and a guest that is elsewhere, are answers of their own', () => {
+test('returns distinct results for a locked guest and for one on another node', () => {
   assert.deepEqual(recorded('migrate-precond-105-stopped'), { kind: 'locked' });
   assert.deepEqual(recorded('midmig-src-migrate-precond'), { kind: 'locked' });
   assert.deepEqual(recorded('migrate-precond-103-running'), { kind: 'not-here' });
 });
 
-const spoken: readonly (readonly [obligation: string, answer: object, way: EvacuationMethod, said: Partial<MigrationObjections>])[] = [
+const responseCases: readonly (readonly [
+  obligation: string,
+  answer: object,
+  method: EvacuationMethod,
+  objections: Partial<MigrationObjections>,
+])[] = [
   [
     'a node that is not among the allowed ones is refused though nothing is named',
     { allowed_nodes: ['pve2'], not_allowed_nodes: { pve2: {}, pve3: {} } },
@@ -153,14 +158,14 @@ const spoken: readonly (readonly [obligation: string, answer: object, way: Evacu
     {},
   ],
 ];
-for (const [obligation, answer, way, expected] of spoken)
+for (const [obligation, answer, method, expected] of responseCases)
   test(obligation, () => {
-    const said = parsed(vm, JSON.stringify(answer));
-    assert.ok(said.kind === 'said');
-    assert.deepEqual(listMigrationObjections(guest(100), way, said.preconditions, usual, {}), { ...nothing, ...expected });
+    const objections = parsed(vm, JSON.stringify(answer));
+    assert.ok(objections.kind === 'said');
+    assert.deepEqual(listMigrationObjections(guest(100), method, objections.preconditions, usual, {}), { ...nothing, ...expected });
   });
 
-test('an answer that is no object is refused', () =>
+test('rejects a response that is not an object', () =>
   assertUnparsable(() => parsed(vm, '"ok"'), { command: vm.command.argv.join(' '), field: /./ }));
 
 const releases: readonly (readonly [kind: 'qemu' | 'lxc', container: string, has: boolean])[] = [
@@ -171,5 +176,5 @@ const releases: readonly (readonly [kind: 'qemu' | 'lxc', container: string, has
   ['lxc', '6.1.10', true],
 ];
 for (const [kind, container, has] of releases)
-  test(`with pve-container ${container} a ${kind} guest is ${has ? '' : 'not '}asked about`, () =>
+  test(`with pve-container ${container} a ${kind} guest is ${has ? '' : 'not '}queried`, () =>
     assert.equal(supportsMigrationPreconditions(kind, { 'pve-container': container }), has));

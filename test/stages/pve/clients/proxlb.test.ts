@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { isProxlbActiveQuery, startProxlbCommand, stopProxlbCommand } from '../../../../src/stages/pve/clients/proxlb.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
-test('a balancer that runs, comes or goes is there; one that is stopped or not installed is not', () => {
+test('detects a running, starting or stopping balancer, but not a stopped or missing one', () => {
   assert.deepEqual(
     ['active', 'activating', 'deactivating'].map((word) => parsed(isProxlbActiveQuery, `${word}\n`, { exitCode: 3 })),
     [true, true, true],
@@ -14,11 +14,11 @@ test('a balancer that runs, comes or goes is there; one that is stopped or not i
   );
 });
 
-test('no word at all is refused', () =>
+test('rejects empty output', () =>
   assertUnparsable(() => parsed(isProxlbActiveQuery, '', { exitCode: 1, stderr: 'Failed to connect to bus' }), {
     command: 'systemctl is-active proxlb.service',
     field: /^proxlb\.service$/,
   }));
 
-test('stopping and starting it are changes', () =>
+test('marks stopping and starting the balancer as changes', () =>
   assert.deepEqual([stopProxlbCommand().effect, startProxlbCommand().effect], ['changes', 'changes']));

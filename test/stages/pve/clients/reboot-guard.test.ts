@@ -17,7 +17,7 @@ function oldSudo(): { readonly shell: Shell; readonly started: ShellCommand[] } 
   return { shell: { run, runAll: () => assert.fail('no batch here'), disconnect: () => Promise.resolve() }, started };
 }
 
-test('where sudo lets only the guard of 0.2.0 through, that one must wait for the node', async () => {
+test('falls back to the guard of 0.2.0 if sudo allows only that one', async () => {
   const { shell, started } = oldSudo();
   await startRebootGuard({ shell, host: { name: 'pve2', own: false } }, guard);
   assert.equal(started.length, 1);

@@ -22,7 +22,7 @@ for (const [what, from, to, moved] of [
   ['pmxcfs that has started anew', '"starttime": 1797606970', '"starttime": 1797608000', ['files', 'tasks']],
   ['what a node tells of its network', '"kv/network": 46', '"kv/network": 47', []],
 ] as const)
-  test(`${what} is seen in the counts of ${moved.length === 0 ? 'nothing' : moved.join(' and ')}`, () => {
+  test(`${what} changes the counters of ${moved.length === 0 ? 'nothing' : moved.join(' and ')}`, () => {
     const after = parsed(pmxcfsVersionQuery, recorded.replace(from, to));
     assert.deepEqual(
       (['files', 'tasks'] as const).filter((key) => after[key] !== before[key]),
@@ -30,7 +30,7 @@ for (const [what, from, to, moved] of [
     );
   });
 
-test('tasks are asked for again only when a node has told of its tasks since, or nobody can say so', async () => {
+test('refetches tasks only if a node has published new ones or that is unknown', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const inner = createSimShell(world, { ownNode: 'pve1' });
   let asked = 0;
@@ -44,50 +44,50 @@ test('tasks are asked for again only when a node has told of its tasks since, or
     },
   };
   const own = { shell, host: { name: 'pve1', own: true } };
-  const ask = () => clock.drive(readClusterTasks(own));
-  assert.deepEqual(await ask(), []);
-  await ask();
+  const readTasks = () => clock.drive(readClusterTasks(own));
+  assert.deepEqual(await readTasks(), []);
+  await readTasks();
   assert.equal(asked, 1);
   world.tasks.start(world.node('pve2'), 'vzdump', '101');
   assert.deepEqual(
-    (await ask()).map(({ type }) => type),
+    (await readTasks()).map(({ type }) => type),
     ['vzdump'],
   );
   isBroken = true;
-  await ask();
-  await ask();
+  await readTasks();
+  await readTasks();
   assert.equal(asked, 4);
 });
 
 const moving = 'UPID:pve2:00000466:0004B0DB:6B016B61:qmigrate:100:root@pam:';
 
-test('of the tasks of a node those must be told that have not ended', () => {
+test('lists the unfinished tasks of a node', () => {
   const text = `${moving} 0\nUPID:pve2:00000434:0004A4D9:6B016B43:qmstart:100:root@pam: 1 6B016B43 OK\nUPID:pve2:00000435:0004A4DA:6B016B44:vzdump::root@pam: 0 6B016B50\nUPID:pve2:00000436:0004A4DB:6B016B45:qmstop:100:root@pam: 1 6B016B46 got timeout\n`;
   assert.deepEqual(parsed(activeTasksQuery, text), [
     { upid: moving, node: 'pve2', type: 'qmigrate', id: '100', user: 'root@pam', startedAtS: 1_795_255_137 },
   ]);
 });
 
-test('a task must be read as the cluster tells of it', () => {
-  const told = filterRunningTasks(parsed(clusterTasksQuery, readRecording('pve-9.2', 'midmig-cluster-tasks').stdout));
-  assert.ok(told.length > 0);
-  assert.deepEqual(parsed(activeTasksQuery, told.map(({ upid }) => `${upid} 0\n`).join('')), told);
+test("parses a task from the cluster's task list", () => {
+  const running = filterRunningTasks(parsed(clusterTasksQuery, readRecording('pve-9.2', 'midmig-cluster-tasks').stdout));
+  assert.ok(running.length > 0);
+  assert.deepEqual(parsed(activeTasksQuery, running.map(({ upid }) => `${upid} 0\n`).join('')), running);
 });
 
-test('a line of another form must not pass for no task', () => {
+test('does not treat a malformed line as an empty task list', () => {
   const command = 'cat /var/log/pve/tasks/active';
   assertUnparsable(() => parsed(activeTasksQuery, 'UPID:pve2:soon\n'), { command, field: /task/ });
 });
 
 const query = taskLogQuery({ node: 'pve1', upid: 'UPID:pve1:000007AE:0004CAF5:6B016BA4:qmigrate:100:root@pam:' });
 
-test('the log of a task must be asked for whole: the reason stands at its end', () => {
+test('requests the whole task log, because the error is at its end', () => {
   const asked =
     'pvesh get /nodes/pve1/tasks/UPID:pve1:000007AE:0004CAF5:6B016BA4:qmigrate:100:root@pam:/log --output-format json --limit 0';
   assert.equal(query.command.argv.join(' '), asked);
 });
 
-test('the recorded log of a task must be read to its end', () => {
+test('reads a recorded task log to its end', () => {
   const log = query.parse(toCommandResult(readRecording('pve-9.2-unread', 'pvesh-task-log-qmigrate')), 'pve1');
   assert.match(log, /^2026-11-21 09:55:05 conntrack .*\n[^]*\nTASK OK$/);
 });
@@ -103,12 +103,12 @@ const refusals: readonly [name: string, refusal: GuestCommandFailureKind, cause:
   ['qm-migrate-samenode', 'other', 'target: target is local node.'],
 ];
 for (const [name, refusal, cause] of refusals)
-  test(`the recording ${name} must be told by its cause`, () => {
+  test(`reports the cause of the failure in the recording ${name}`, () => {
     const { stdout, stderr } = readRecording('pve-9.2-unread', name);
     assert.deepEqual([classifyGuestCommandFailure(stdout + stderr), findFailureCauseInLog(stdout + stderr)], [refusal, cause]);
   });
 
-test('no recorded migration that failed must be told as one that failed', () => {
+test('never reports a recorded migration failure without a specific cause', () => {
   const failed = readRecordings('pve-9.2-unread').filter(({ command, exitCode }) => / migrate /.test(command) && exitCode !== 0);
   assert.ok(failed.length > 10);
   for (const { name, stdout, stderr } of failed) {

@@ -5,7 +5,7 @@ import { zpoolStatusQuery } from '../../../../src/stages/pve/clients/zpool.ts';
 import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
-test('pools are healthy, or not there, and silence is neither', () => {
+test('accepts healthy pools or no pools, but not empty output', () => {
   assert.deepEqual(parsed(zpoolStatusQuery, 'all pools are healthy\n'), { kind: 'healthy' });
   assert.deepEqual(parsed(zpoolStatusQuery, 'no pools available\n'), { kind: 'absent' });
   assert.deepEqual(parsed(zpoolStatusQuery, '', { stderr: 'no pools available\n' }), { kind: 'absent' });
@@ -15,7 +15,7 @@ test('pools are healthy, or not there, and silence is neither', () => {
   assert.throws(() => parsed(zpoolStatusQuery, '', { exitCode: 1, stderr: 'cannot open' }), CommandFailedError);
 });
 
-interface Told {
+interface PoolStatus {
   readonly name?: string;
   readonly state?: string;
   readonly status: string;
@@ -26,7 +26,7 @@ interface Told {
 }
 
 /** Formats a pool as `zpool status` does, with a tab before continuation lines. */
-const pool = ({ name = 'rpool', state = 'ONLINE', status, action, scan, rows, errors = 'No known data errors' }: Told) =>
+const pool = ({ name = 'rpool', state = 'ONLINE', status, action, scan, rows, errors = 'No known data errors' }: PoolStatus) =>
   [
     `  pool: ${name}`,
     ` state: ${state}`,
@@ -54,13 +54,13 @@ const degraded = [
   '    sda3    ONLINE       0     0     0',
   '    sdb3    UNAVAIL      0     0     0  was /dev/sdb3',
 ];
-const oldId: Told = {
+const oldId: PoolStatus = {
   status:
     'Mismatch between pool hostid and system hostid on imported pool.\n\tThis pool was previously imported into a system with a different hostid.',
   action: 'Export this pool on all systems on which it is imported.\n\tThen import it to correct the mismatch.',
   rows: mirror,
 };
-const slow: Told = {
+const slow: PoolStatus = {
   status: 'One or more devices are configured to use a non-native block size.\n\tExpect reduced performance.',
   action: 'Replace affected devices with devices that support the\n\tconfigured block size.',
   rows: [mirror[0] ?? '', '  sda3      ONLINE       0     0     0  block size: 512B configured, 4096B native'],
@@ -68,7 +68,7 @@ const slow: Told = {
 const resilvers =
   'resilver in progress since Sun Mar  1 03:51:40 2026\n\t1.21T / 1.84T scanned at 1.02G/s\n\t206G resilvered, 21.87% done, 01:12:33 to go';
 
-const cases: readonly (readonly [obligation: string, told: Told, expected: Partial<ZfsPoolFacts>])[] = [
+const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, expected: Partial<ZfsPoolFacts>])[] = [
   [
     'an old hostid on a pool that is whole is a remark, with the whole of its advice',
     oldId,
@@ -163,23 +163,23 @@ const cases: readonly (readonly [obligation: string, told: Told, expected: Parti
     { condition: 'sick', seen: 'nvme0n1p1 UNAVAIL' },
   ],
 ];
-for (const [obligation, told, expected] of cases)
+for (const [obligation, poolStatus, expected] of cases)
   test(`zpool: ${obligation}`, () => {
-    const health = parsed(zpoolStatusQuery, pool(told));
+    const health = parsed(zpoolStatusQuery, pool(poolStatus));
     assert.ok(health.kind === 'unhealthy');
     const [only, ...more] = health.pools ?? [];
     assert.deepEqual(more, []);
     assert.deepEqual({ ...only, ...expected }, only);
   });
 
-test('a pool that is as somebody made it is healthy, if no device of it has errors', () => {
+test('treats a deliberately configured pool as healthy if no device has errors', () => {
   assert.deepEqual(parsed(zpoolStatusQuery, pool(slow)), { kind: 'healthy' });
   const older = 'Some supported features are not enabled on the pool. The pool can\n\tstill be used, but some features are unavailable.';
   assert.deepEqual(parsed(zpoolStatusQuery, pool({ ...slow, status: older, rows: mirror })), { kind: 'healthy' });
   assert.equal(parsed(zpoolStatusQuery, pool({ ...slow, state: 'SUSPENDED' })).kind, 'unhealthy');
 });
 
-test('of several pools each is told for itself', () => {
+test('reports each of several pools separately', () => {
   const health = parsed(
     zpoolStatusQuery,
     `${pool(slow)}\n${pool({ ...oldId, name: 'tank' })}\n${pool({ ...oldId, name: 'backup', state: 'DEGRADED', rows: degraded })}`,
@@ -191,7 +191,7 @@ test('of several pools each is told for itself', () => {
   );
 });
 
-test('a text without a pool in it is not healthy', () =>
+test('does not treat output without a pool as healthy', () =>
   assert.deepEqual(parsed(zpoolStatusQuery, 'the state of the pools is secret\n'), {
     kind: 'unhealthy',
     text: 'the state of the pools is secret',

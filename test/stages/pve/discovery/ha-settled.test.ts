@@ -10,7 +10,7 @@ const open = (services: number): UnsettledHaState => ({
   services,
 });
 
-test('the HA manager must be given its time anew with each guest that it brings home, and not for one that goes to and fro', () => {
+test('extends the timeout for each guest that the HA manager moves back, but not for one that moves back and forth', () => {
   const begin = updateHaSettleProgress(open(3), { sinceMs: 0, services: Number.POSITIVE_INFINITY }, 1000);
   assert.equal(begin.sinceMs, 1000);
   const fewer = updateHaSettleProgress(open(2), begin, 2000);

@@ -10,7 +10,7 @@ import { VirtualClock } from '../../../../sim/runtime/virtual-clock.ts';
 import { World } from '../../../../sim/world/world.ts';
 import { presetWorlds } from '../../../../sim/world/presets.ts';
 
-test('holds must be told with their text, those that are over not at all, and a node that hangs as unknown within seconds', async () => {
+test('reports active holds with their text, skips expired ones, and marks a hung node as unknown within seconds', async () => {
   const clock = new VirtualClock();
   const base = presetWorlds['five-nodes'] ?? { nodes: {} };
   const [one = '', two = '', three = ''] = Object.keys(base.nodes);
@@ -21,8 +21,8 @@ test('holds must be told with their text, those that are over not at all, and a 
   world.hang(three, true);
   const shell = createSimShell(world, { ownNode: one });
   const ports = { shell, clock, random: world.random, store: new SimDisk(clock).open() };
-  const site = { ports: ports as never, config: configSchema.parse({}) };
-  const holds = await clock.drive(readCurrentHolds({ shell, host: { name: one, own: true } }, site));
+  const runtime = { ports: ports as never, config: configSchema.parse({}) };
+  const holds = await clock.drive(readCurrentHolds({ shell, host: { name: one, own: true } }, runtime));
   assert.deepEqual(
     holds.map((hold) => [hold.node, hold.known ? hold.text : hold.why]),
     [

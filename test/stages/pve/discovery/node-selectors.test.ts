@@ -15,7 +15,7 @@ const cases: readonly [what: string, uptimeS: number, word: string | undefined, 
   ['is up for long and never starts any', 3600, 'inactive', false],
 ];
 for (const [what, uptimeS, word, starts] of cases)
-  test(`a node ${starts ? 'may' : 'must not be taken to'} start guests when it ${what}`, () => {
+  test(`a node ${starts ? 'may' : 'is not expected to'} start guests when it ${what}`, () => {
     assert.equal(isAutostartingGuests(uptimeS, { corosync: 'active', ...(word === undefined ? {} : { 'pve-guests': word }) }), starts);
   });
 
@@ -32,5 +32,5 @@ function withLinks(configured: ReturnType<typeof knownValue<readonly string[]>> 
   });
 }
 for (const [what, configured, missed] of named)
-  test(`interfaces that are missed after a boot, where the configuration of the node ${what}`, () =>
+  test(`reports missing interfaces after a boot when the configuration of the node ${what}`, () =>
     assert.deepEqual(buildNodeBaseline('pve1', withLinks(configured)).links, missed));

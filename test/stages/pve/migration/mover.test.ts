@@ -19,12 +19,12 @@ expect: { run: paused }`,
     ),
     runProxrollAgent,
   );
-  const said = log.filter((line) => /no progress for/.test(line));
+  const message = log.filter((line) => /no progress for/.test(line));
   assert.match(
-    said[0] ?? '',
+    message[0] ?? '',
     /pve1 has no quorum; next: investigate the error; the run will pause if the error persists for another 9 min \d+ s$/,
   );
-  assert.match(said[1] ?? '', /pve1 has no quorum; next: investigate the error; the run will wait until the error clears$/);
+  assert.match(message[1] ?? '', /pve1 has no quorum; next: investigate the error; the run will wait until the error clears$/);
   assert.match(log.at(-1) ?? '', /run paused at pve\/pve1\/drain/);
   assert.ok(log.some((line) => /vm 101 \(web\): runs on pve1/.test(line)));
 });
@@ -49,7 +49,7 @@ expect: { run: paused, pause: guest.lost }`,
     ),
     runProxrollAgent,
   );
-  const said = log.find((line) => /paused/.test(line) && /is no longer running after/.test(line)) ?? log.join('\n');
-  const named = said.split('; seen: ')[0]?.match(/vm 10\d/g);
-  assert.deepEqual(named, ['vm 105', 'vm 106'], said);
+  const message = log.find((line) => /paused/.test(line) && /is no longer running after/.test(line)) ?? log.join('\n');
+  const named = message.split('; seen: ')[0]?.match(/vm 10\d/g);
+  assert.deepEqual(named, ['vm 105', 'vm 106'], message);
 });

@@ -60,13 +60,13 @@ function crowdedWorld(seed: number): WorldSpec {
   return { name: 'prod', nodes, guests };
 }
 
-interface Told {
+interface MovesByTurn {
   readonly plan: Plan;
   /** Holds the sorted moves of each node's turn, in the form `101 pve1 pve2`. */
   readonly made: ReadonlyMap<string, readonly string[]>;
 }
 
-function toldBy(journal: readonly JournalEntry[]): Told {
+function readMoves(journal: readonly JournalEntry[]): MovesByTurn {
   let plan: Plan | undefined;
   let turn = '';
   const made = new Map<string, string[]>();
@@ -92,7 +92,7 @@ for (const returns of [true, false])
         continue;
       }
       assert.equal(outcome.kind, 'finished', `seed ${seed}: ${JSON.stringify('state' in outcome ? outcome.state.paused : outcome)}`);
-      const { plan, made } = toldBy(journal);
+      const { plan, made } = readMoves(journal);
       assert.equal(plan.moves?.kind, 'planned', `seed ${seed}`);
       for (const { node, out = [], back = [] } of plan.tracks) {
         const planned = [...out, ...back].map(({ vmid, from, to }) => `${vmid} ${from} ${to}`).sort();
@@ -120,15 +120,15 @@ test('plans no move that breaks an HA rule, and executes all moves as planned, i
       continue;
     }
     assert.equal(outcome.kind, 'finished', `seed ${seed}: ${JSON.stringify('state' in outcome ? outcome.state.paused : outcome)}`);
-    const { plan, made } = toldBy(journal);
+    const { plan, made } = readMoves(journal);
     const moved = after.log.entries.flatMap(({ event }) =>
       event.type === 'migration.started' && isManaged(event.vmid) ? [`${event.vmid} ${event.from} ${event.to}`] : [],
     );
     const wanted: string[] = [];
     for (const { node, out = [], back = [] } of plan.tracks) {
-      const told = [...out, ...back].map(({ vmid, from, to }) => ({ vmid, text: `${vmid} ${from} ${to}` }));
-      const ours = told.flatMap(({ vmid, text }) => (isManaged(vmid) ? [] : [text]));
-      wanted.push(...told.flatMap(({ vmid, text }) => (isManaged(vmid) ? [text] : [])));
+      const described = [...out, ...back].map(({ vmid, from, to }) => ({ vmid, text: `${vmid} ${from} ${to}` }));
+      const ours = described.flatMap(({ vmid, text }) => (isManaged(vmid) ? [] : [text]));
+      wanted.push(...described.flatMap(({ vmid, text }) => (isManaged(vmid) ? [text] : [])));
       assert.deepEqual(made.get(node) ?? [], ours.sort(), `seed ${seed}, turn of ${node}`);
       const places = new Map(Object.entries(world.guests ?? {}).map(([vmid, { on }]) => [Number(vmid), on]));
       for (const { vmid, to } of out) places.set(vmid, to);

@@ -16,7 +16,7 @@ import { config, guest, node, clusterState, storage } from '../../../builders.ts
 const noReserve = config({ limits: { memory_reserve_percent: 0 } });
 
 /** Builds nodes with the given memory, all of which is available to guests. */
-function site(memoryGib: Readonly<Record<string, number>>, guests: readonly GuestFacts[]): ClusterState {
+function buildCluster(memoryGib: Readonly<Record<string, number>>, guests: readonly GuestFacts[]): ClusterState {
   const nodes = Object.entries(memoryGib).map(([name, size]) =>
     node(name, { facts: { memory: knownValue({ totalBytes: size * gib, availableBytes: size * gib }) } }),
   );
@@ -28,11 +28,11 @@ const vm = (vmid: number, on: string, size: number, differs: Parameters<typeof g
 
 const ballooning = (leastGib: number, usedGib: number) => ({ usedBytes: usedGib * gib, configFacts: { balloonBytes: leastGib * gib } });
 
-const rooms: readonly [obligation: string, snapshot: ClusterState, expectedGib: number][] = [
-  ['guests that run take what they may take at most', site({ pve1: 64 }, [vm(101, 'pve1', 16), vm(102, 'pve1', 8)]), 40],
+const capacityCases: readonly [obligation: string, snapshot: ClusterState, expectedGib: number][] = [
+  ['guests that run take what they may take at most', buildCluster({ pve1: 64 }, [vm(101, 'pve1', 16), vm(102, 'pve1', 8)]), 40],
   [
     'stopped guests and templates take nothing',
-    site({ pve1: 64 }, [vm(101, 'pve1', 16, { status: knownValue({ kind: 'stopped' }) }), vm(102, 'pve1', 8, { template: true })]),
+    buildCluster({ pve1: 64 }, [vm(101, 'pve1', 16, { status: knownValue({ kind: 'stopped' }) }), vm(102, 'pve1', 8, { template: true })]),
     64,
   ],
   [
@@ -43,17 +43,21 @@ const rooms: readonly [obligation: string, snapshot: ClusterState, expectedGib: 
     }),
     5,
   ],
-  ['a container takes what it uses and a quarter more', site({ pve1: 64 }, [vm(201, 'pve1', 80, { kind: 'lxc', usedBytes: 4 * gib })]), 59],
-  ['but never more than its limit', site({ pve1: 64 }, [vm(201, 'pve1', 8, { kind: 'lxc', usedBytes: 8 * gib })]), 56],
-  ['a VM that gives memory back does not take it', site({ pve1: 64 }, [vm(101, 'pve1', 80, ballooning(2, 8))]), 54],
-  ['nor does it give back more than it may', site({ pve1: 64 }, [vm(101, 'pve1', 80, ballooning(16, 8))]), 48],
-  ['a VM without a balloon gives nothing back', site({ pve1: 64 }, [vm(101, 'pve1', 32, ballooning(0, 8))]), 32],
-  ['a node that promised more than it has is short of memory', site({ pve1: 16 }, [vm(101, 'pve1', 24)]), -8],
+  [
+    'a container takes what it uses and a quarter more',
+    buildCluster({ pve1: 64 }, [vm(201, 'pve1', 80, { kind: 'lxc', usedBytes: 4 * gib })]),
+    59,
+  ],
+  ['but never more than its limit', buildCluster({ pve1: 64 }, [vm(201, 'pve1', 8, { kind: 'lxc', usedBytes: 8 * gib })]), 56],
+  ['a VM that gives memory back does not take it', buildCluster({ pve1: 64 }, [vm(101, 'pve1', 80, ballooning(2, 8))]), 54],
+  ['nor does it give back more than it may', buildCluster({ pve1: 64 }, [vm(101, 'pve1', 80, ballooning(16, 8))]), 48],
+  ['a VM without a balloon gives nothing back', buildCluster({ pve1: 64 }, [vm(101, 'pve1', 32, ballooning(0, 8))]), 32],
+  ['a node that promised more than it has is short of memory', buildCluster({ pve1: 16 }, [vm(101, 'pve1', 24)]), -8],
 ];
-for (const [obligation, where, expectedGib] of rooms)
+for (const [obligation, where, expectedGib] of capacityCases)
   test(obligation, () => assert.deepEqual(getMemoryCapacity('pve1', where, noReserve), knownValue(expectedGib * gib)));
 
-test('a container that has just begun anew on its node counts by what it took before', () => {
+test('counts a freshly restarted container by its earlier memory use', () => {
   const ct = (on: string, usedGib: number) => vm(201, on, 80, { kind: 'lxc', usedBytes: usedGib * gib });
   const fresh = vm(202, 'pve1', 80, { kind: 'lxc', usedBytes: 4 * gib });
   assert.deepEqual(
@@ -63,13 +67,13 @@ test('a container that has just begun anew on its node counts by what it took be
   assert.deepEqual(withPeakMemoryUsage([ct('pve1', 1)], unknownValue('pvesh failed')), [ct('pve1', 1)]);
 });
 
-test('the reserve is a part of all memory of the node', () =>
+test('computes the reserve from the total memory of the node', () =>
   assert.deepEqual(
-    getMemoryCapacity('pve1', site({ pve1: 64 }, []), config({ limits: { memory_reserve_percent: 25 } })),
+    getMemoryCapacity('pve1', buildCluster({ pve1: 64 }, []), config({ limits: { memory_reserve_percent: 25 } })),
     knownValue(48 * gib),
   ));
 
-const unknownRooms: readonly [obligation: string, snapshot: ClusterState][] = [
+const unknownCapacityCases: readonly [obligation: string, snapshot: ClusterState][] = [
   [
     'a silent node has unknown room',
     clusterState({ nodes: [node('pve1', { host: { answered: false, code: 'no-answer', why: 'silence' } })] }),
@@ -77,32 +81,32 @@ const unknownRooms: readonly [obligation: string, snapshot: ClusterState][] = [
   ['a node of unknown memory has unknown room', clusterState({ nodes: [node('pve1', { facts: { memory: unknownValue('unreadable') } })] })],
   [
     'a running guest of unknown memory makes the room unknown, never larger',
-    site({ pve1: 64 }, [vm(101, 'pve1', 1, { memoryBytes: unknownValue('just booted') })]),
+    buildCluster({ pve1: 64 }, [vm(101, 'pve1', 1, { memoryBytes: unknownValue('just booted') })]),
   ],
   ['unknown guests make the room unknown', clusterState({ guests: unknownValue('pvesh failed') })],
 ];
-for (const [obligation, where] of unknownRooms)
+for (const [obligation, where] of unknownCapacityCases)
   test(obligation, () => assert.equal(getMemoryCapacity('pve1', where, noReserve).known, false));
 
 const choices: readonly [obligation: string, snapshot: ClusterState, options: PlacementOptions, node: string][] = [
-  ['the node with most room is chosen', site({ pve1: 64, pve2: 32, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve3'],
-  ['of equal nodes the first by name is chosen', site({ pve1: 64, pve2: 64, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve2'],
-  ['an excluded node is not chosen', site({ pve1: 64, pve2: 64, pve3: 32 }, [vm(101, 'pve1', 8)]), { exclude: ['pve2'] }, 'pve3'],
+  ['the node with most room is chosen', buildCluster({ pve1: 64, pve2: 32, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve3'],
+  ['of equal nodes the first by name is chosen', buildCluster({ pve1: 64, pve2: 64, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve2'],
+  ['an excluded node is not chosen', buildCluster({ pve1: 64, pve2: 64, pve3: 32 }, [vm(101, 'pve1', 8)]), { exclude: ['pve2'] }, 'pve3'],
   [
     'memory promised to guests on their way counts',
-    site({ pve1: 64, pve2: 64, pve3: 48 }, [vm(101, 'pve1', 8)]),
+    buildCluster({ pve1: 64, pve2: 64, pve3: 48 }, [vm(101, 'pve1', 8)]),
     { reservedBytes: { pve2: 60 * gib } },
     'pve3',
   ],
   [
     'a small guest leaves the large hole to the large guest that comes after it',
-    site({ pve1: 64, pve2: 32, pve3: 8 }, [vm(101, 'pve1', 8), vm(102, 'pve1', 28)]),
+    buildCluster({ pve1: 64, pve2: 32, pve3: 8 }, [vm(101, 'pve1', 8), vm(102, 'pve1', 28)]),
     { alsoLeaving: [vm(102, 'pve1', 28)] },
     'pve3',
   ],
   [
     'when not all can be placed, one guest still goes where there is room',
-    site({ pve1: 64, pve2: 16, pve3: 8 }, [vm(101, 'pve1', 8), vm(102, 'pve1', 40)]),
+    buildCluster({ pve1: 64, pve2: 16, pve3: 8 }, [vm(101, 'pve1', 8), vm(102, 'pve1', 40)]),
     { alsoLeaving: [vm(102, 'pve1', 40)] },
     'pve2',
   ],
@@ -110,7 +114,7 @@ const choices: readonly [obligation: string, snapshot: ClusterState, options: Pl
 for (const [obligation, where, options, expected] of choices)
   test(obligation, () => assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), where, noReserve, options), { node: expected }));
 
-test('a refusal names every node and every reason', () => {
+test('lists every node and every reason in a refusal', () => {
   const where = clusterState({
     nodes: [
       node('pve1'),
@@ -124,18 +128,20 @@ test('a refusal names every node and every reason', () => {
   });
 });
 
-test('on a lone node there is nowhere to go', () =>
-  assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), site({ pve1: 64 }, []), noReserve), { refused: ['there is no other node'] }));
+test('finds no target on a standalone node', () =>
+  assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), buildCluster({ pve1: 64 }, []), noReserve), {
+    refused: ['there is no other node'],
+  }));
 
-test('a node of unknown room is not chosen', () => {
+test('does not choose a node whose free memory is unknown', () => {
   const where = clusterState({ nodes: [node('pve1'), node('pve2', { facts: { memory: unknownValue('unreadable') } })], guests: [] });
   assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), where, noReserve), {
     refused: ['pve2: its free memory is unknown (unreadable)'],
   });
 });
 
-test('places are listed with the possible ones first', () => {
-  const where = site({ pve1: 64, pve2: 4, pve3: 16, pve4: 32 }, [vm(101, 'pve1', 8)]);
+test('lists feasible targets first', () => {
+  const where = buildCluster({ pve1: 64, pve2: 4, pve3: 16, pve4: 32 }, [vm(101, 'pve1', 8)]);
   assert.deepEqual(
     listMigrationTargets(vm(101, 'pve1', 8), where, noReserve).map((place) => [place.node, place.obstacles.length]),
     [
@@ -146,16 +152,16 @@ test('places are listed with the possible ones first', () => {
   );
 });
 
-test('guests that fit only in one way are placed in that way', () => {
+test('finds the only placement that fits', () => {
   // A greedy placement would separate 6 and 6 and leave no node for 4 and 4.
   const guests = [6, 6, 4, 4, 4].map((size, index) => vm(101 + index, 'pve1', size));
-  const where = site({ pve1: 64, pve2: 12, pve3: 12 }, guests);
+  const where = buildCluster({ pve1: 64, pve2: 12, pve3: 12 }, guests);
   assert.deepEqual(placeGuests(guests, where, noReserve).lackingMemory, []);
 });
 
-test('what is missing is said for each node, once the others are placed', () => {
+test('reports the shortfall on each node after the other guests are placed', () => {
   const guests = [vm(101, 'pve1', 16), vm(102, 'pve1', 12)];
-  const where = site({ pve1: 64, pve2: 18, pve3: 8 }, guests);
+  const where = buildCluster({ pve1: 64, pve2: 18, pve3: 8 }, guests);
   const { lackingMemory, requiredBytes } = placeGuests(guests, where, noReserve);
   assert.equal(requiredBytes, 28 * gib);
   assert.deepEqual(
@@ -172,9 +178,9 @@ test('what is missing is said for each node, once the others are placed', () => 
   );
 });
 
-test('a guest that may go nowhere is homeless and takes no room from the others', () => {
+test('leaves a guest with no allowed node unplaced, and reserves no memory for it', () => {
   const pinned = vm(101, 'pve1', 60, { configFacts: { pinnedBy: ['hostpci0'] } });
-  const where = site({ pve1: 64, pve2: 16 }, [pinned, vm(102, 'pve1', 8)]);
+  const where = buildCluster({ pve1: 64, pve2: 16 }, [pinned, vm(102, 'pve1', 8)]);
   const { unplaceable, placed, lackingMemory } = placeGuests([pinned, vm(102, 'pve1', 8)], where, noReserve);
   assert.deepEqual(
     unplaceable.map(({ guest: { vmid }, refused }) => [vmid, refused]),
@@ -185,7 +191,7 @@ test('a guest that may go nowhere is homeless and takes no room from the others'
 });
 
 /** This small seeded generator (mulberry32) lets a failing case be repeated from its seed. */
-function dice(seed: number): (below: number) => number {
+function createRandom(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
     state = (state + 0x6d2b79f5) | 0;
@@ -201,7 +207,7 @@ interface Case {
 }
 
 function randomCase(seed: number): Case {
-  const roll = dice(seed);
+  const roll = createRandom(seed);
   const names = Array.from({ length: 2 + roll(4) }, (_, index) => `pve${index + 1}`);
   const nodes = names.map((name) => {
     const total = (8 + roll(25)) * gib;
@@ -249,7 +255,7 @@ test('no placement gives a node more memory than it has room for, and none ignor
   }
 });
 
-test('where trying all ways finds a place for every guest, so do we (300 seeds)', () => {
+test('places every guest whenever brute force can (300 seeds)', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const { site: where, leaving } = randomCase(seed);
     const { lackingMemory, unplaceable } = placeGuests(leaving, where, noReserve);
@@ -262,7 +268,7 @@ test('where trying all ways finds a place for every guest, so do we (300 seeds)'
 function canPlaceAll(guests: readonly GuestFacts[], where: ClusterState): boolean {
   const room = new Map(where.nodes.map(({ name }) => [name, getMemoryCapacity(name, where, noReserve)]));
   const left = new Map([...room].map(([name, reading]) => [name, reading.known ? reading.value : -1]));
-  const ways = guests.map((each) =>
+  const allowedTargets = guests.map((each) =>
     listMigrationTargets({ ...each, memoryBytes: knownValue(0) }, where, noReserve).filter((place) =>
       place.obstacles.every((text) => /^needs .* more memory/.test(text)),
     ),
@@ -271,7 +277,7 @@ function canPlaceAll(guests: readonly GuestFacts[], where: ClusterState): boolea
     const who = guests[index];
     if (who === undefined) return true;
     const bytes = who.memoryBytes.known ? who.memoryBytes.value : 0;
-    return (ways[index] ?? []).some(({ node: name }) => {
+    return (allowedTargets[index] ?? []).some(({ node: name }) => {
       const before = left.get(name) ?? -1;
       if (before < bytes) return false;
       left.set(name, before - bytes);
@@ -283,7 +289,7 @@ function canPlaceAll(guests: readonly GuestFacts[], where: ClusterState): boolea
   return next(0);
 }
 
-test('64 nodes and 10,000 guests are placed without trying for ever', () => {
+test('places 10,000 guests on 64 nodes with a bounded search', () => {
   const names = Array.from({ length: 64 }, (_, index) => `pve${index + 1}`);
   const nodes = names.map((name) => node(name, { facts: { memory: knownValue({ totalBytes: 2048 * gib, availableBytes: 2048 * gib }) } }));
   const guests = Array.from({ length: 10_000 }, (_, index) => vm(100 + index, names[index % 64] ?? 'pve1', 2 + (index % 15)));

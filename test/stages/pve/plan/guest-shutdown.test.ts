@@ -32,11 +32,11 @@ const turns: readonly (readonly [obligation: string, packages: PackageSet, keys:
 ];
 for (const [obligation, packages, keys, steps, named] of turns)
   test(obligation, () => {
-    const site = clusterState({
+    const cluster = clusterState({
       nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(packages) } }), node('pve3')],
       guests: [guest(101, { node: 'pve2' }), guest(102, { node: 'pve2' })],
     });
-    const [track] = buildClusterPlan(site, config({ ...keys, guests: { by_vmid: { '102': 'shutdown' } } }), []).tracks;
+    const [track] = buildClusterPlan(cluster, config({ ...keys, guests: { by_vmid: { '102': 'shutdown' } } }), []).tracks;
     const kinds = track?.steps.map(({ kind }) => kind).filter((kind) => /^(drain|upgrade|stop-guests|reboot)$/.test(kind));
     assert.equal(kinds?.join(' '), steps);
     assert.deepEqual(

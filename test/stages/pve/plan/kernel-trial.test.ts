@@ -14,7 +14,7 @@ const kernel = (running: string, expected: string, pinned = false, installed: re
 const due = { bootOnce: once, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve') };
 const coming = packageSet('proxmox-kernel-6.17.4-1-pve-signed');
 
-const outlooks: readonly [obligation: string, facts: Partial<HostFacts>, set: typeof coming, says: string | RegExp | undefined][] = [
+const forecastCases: readonly [obligation: string, facts: Partial<HostFacts>, set: typeof coming, says: string | RegExp | undefined][] = [
   ['a newer kernel that is installed is tried', due, emptyPackageSet, '6.17.2-1-pve, else 6.14.8-2-pve'],
   ['one that comes with the upgrade too', { bootOnce: once }, coming, '6.17.4-1-pve, else 6.14.8-2-pve'],
   ['the newer of both', due, coming, '6.17.4-1-pve, else 6.14.8-2-pve'],
@@ -30,31 +30,31 @@ const outlooks: readonly [obligation: string, facts: Partial<HostFacts>, set: ty
     /running kernel 6\.14\.8-2-pve is no longer installed/,
   ],
 ];
-for (const [obligation, facts, set, says] of outlooks)
+for (const [obligation, facts, set, says] of forecastCases)
   test(obligation, () => {
-    const outlook = forecastKernelTrial(hostFacts(facts), set);
-    if (says === undefined) return assert.equal(outlook, undefined);
+    const forecast = forecastKernelTrial(hostFacts(facts), set);
+    if (says === undefined) return assert.equal(forecast, undefined);
     if (typeof says === 'string')
-      return assert.equal(outlook?.kind === 'trial' ? `${outlook.trial.kernel}, else ${outlook.trial.before}` : outlook?.why, says);
-    return assert.match(outlook?.kind === 'no-trial' ? outlook.why : 'it is tried', says);
+      return assert.equal(forecast?.kind === 'trial' ? `${forecast.trial.kernel}, else ${forecast.trial.before}` : forecast?.why, says);
+    return assert.match(forecast?.kind === 'no-trial' ? forecast.why : 'it is tried', says);
   });
 
-const site = (facts: Partial<HostFacts>) => clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] });
+const buildCluster = (facts: Partial<HostFacts>) => clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] });
 const kinds = (keys: object, facts: Partial<HostFacts> = due, reasons: readonly string[] = ['a kernel']) =>
-  planStepsAfterUpgrade('pve2', site(facts), reasons, 'yes', config(keys)).map(({ kind }) => kind);
+  planStepsAfterUpgrade('pve2', buildCluster(facts), reasons, 'yes', config(keys)).map(({ kind }) => kind);
 
-test('a trial is set right before the reboot, and ends when the node is whole', () =>
+test('sets up a trial right before the reboot, and ends it once the node is healthy', () =>
   assert.deepEqual(kinds({ new_kernel: 'try' }), ['try-kernel', 'reboot', 'rejoin', 'keep-kernel', 'return']));
 
-test('nothing is tried unless the configuration says so', () => assert.deepEqual(kinds({}), ['reboot', 'rejoin', 'return']));
+test('plans no trial unless it is configured', () => assert.deepEqual(kinds({}), ['reboot', 'rejoin', 'return']));
 
-test('a node that does not reboot, or boots the same kernel, tries nothing', () => {
+test('plans no trial for a node that does not reboot or boots the same kernel', () => {
   assert.deepEqual(kinds({ new_kernel: 'try' }, due, []), ['rejoin', 'return']);
   assert.deepEqual(kinds({ new_kernel: 'try-or-block' }, { bootOnce: once }), ['reboot', 'rejoin', 'return']);
 });
 
 test('the plan shows the trial of a kernel that is not installed yet', () => {
-  const planned = buildNodePlan('pve2', site({ bootOnce: once, pending: knownValue(coming) }), config({ new_kernel: 'try' }));
+  const planned = buildNodePlan('pve2', buildCluster({ bootOnce: once, pending: knownValue(coming) }), config({ new_kernel: 'try' }));
   const steps = planned.kind === 'track' ? planned.track.steps : [];
   const trial = steps.find((step) => step.kind === 'try-kernel');
   assert.equal(trial?.why, '6.17.4-1-pve is selected for one boot; a power cycle falls back to 6.14.8-2-pve');

@@ -155,12 +155,12 @@ const quickCases: readonly (readonly [obligation: string, now: ClusterState, com
 ];
 for (const [obligation, now, coming, why] of quickCases)
   test(`quick boots: ${obligation}`, () => {
-    const seenWhy = findKexecBlocker('pve1', now, coming);
-    if (why === undefined) assert.equal(seenWhy, undefined);
-    else assert.match(seenWhy ?? 'nothing', why);
+    const blocker = findKexecBlocker('pve1', now, coming);
+    if (why === undefined) assert.equal(blocker, undefined);
+    else assert.match(blocker ?? 'nothing', why);
   });
 
-test('the fastest way that is allowed and enough is taken', () => {
+test('chooses the fastest reboot method that is allowed and sufficient', () => {
   const by = (wanted: string, coming: PackageSet) =>
     chooseRebootMethod('pve1', seen({ zfs: knownValue({ kind: 'absent' }) }), config({ reboot_by: wanted }), coming).by;
   assert.deepEqual(
@@ -174,7 +174,7 @@ test('the fastest way that is allowed and enough is taken', () => {
   );
 });
 
-test('the setting of a single node counts before that for all, whatever the node is called', () => {
+test("prefers a node's own setting to the global one, whatever the node is called", () => {
   const set = config({ reboot_by: 'auto', reboot_by_node: { pve2: 'normal' } });
   assert.deepEqual(
     ['pve1', 'pve2', 'constructor'].map((name) => getConfiguredRebootMethod(name, set)),

@@ -10,7 +10,8 @@ import {
 } from '../../../../src/stages/pve/plan/reboot-reasons.ts';
 import { hostFacts } from '../../../builders.ts';
 
-const says = (services: readonly string[], microcode: NeedrestartFacts['microcode'] = 'unknown') => knownValue({ services, microcode });
+const needrestartFacts = (services: readonly string[], microcode: NeedrestartFacts['microcode'] = 'unknown') =>
+  knownValue({ services, microcode });
 const libc = 'libc6 was installed after the last boot';
 const cases: readonly (readonly [
   obligation: string,
@@ -20,20 +21,30 @@ const cases: readonly (readonly [
 ])[] = [
   ['without needrestart what was installed after the boot is a reason', ['libc6'], undefined, [libc]],
   ['an answer that could not be had takes nothing away', ['libc6'], unknownValue('it hung'), [libc]],
-  ['libraries that nothing uses in their old version any more are no reason', ['dbus', 'libc6', 'systemd'], says([]), []],
+  ['libraries that nothing uses in their old version any more are no reason', ['dbus', 'libc6', 'systemd'], needrestartFacts([]), []],
   [
     'libraries that are still in use are a reason, with who uses them',
     ['libc6'],
-    says(['a.service', 'b.service', 'c.service', 'd.service']),
+    needrestartFacts(['a.service', 'b.service', 'c.service', 'd.service']),
     [libc, 'replaced libraries are still in use by a.service, b.service, c.service and 1 more'],
   ],
-  ['microcode that is loaded already is no reason', ['intel-microcode'], says([], 'current'), []],
-  ['microcode that waits is a reason', ['amd64-microcode'], says([], 'pending'), ['amd64-microcode was installed after the last boot']],
-  ['microcode of which nothing is known is a reason', ['intel-microcode'], says([]), ['intel-microcode was installed after the last boot']],
+  ['microcode that is loaded already is no reason', ['intel-microcode'], needrestartFacts([], 'current'), []],
+  [
+    'microcode that waits is a reason',
+    ['amd64-microcode'],
+    needrestartFacts([], 'pending'),
+    ['amd64-microcode was installed after the last boot'],
+  ],
+  [
+    'microcode of which nothing is known is a reason',
+    ['intel-microcode'],
+    needrestartFacts([]),
+    ['intel-microcode was installed after the last boot'],
+  ],
   [
     'firmware is a reason whatever needrestart says',
     ['pve-firmware'],
-    says([], 'current'),
+    needrestartFacts([], 'current'),
     ['pve-firmware was installed after the last boot'],
   ],
 ];
@@ -43,12 +54,12 @@ for (const [obligation, changed, restarts, reasons] of cases)
     assert.deepEqual(listCurrentRebootReasons(facts), reasons);
   });
 
-test('after an upgrade, too, libraries that nothing uses in their old version are no reason, and a kernel stays one', () => {
+test('after an upgrade, still ignores old libraries that nothing uses, but not a new kernel', () => {
   const change = { name: 'libc6:amd64', from: '2.41-11', to: '2.41-12', origin: '' };
   const installed = { changes: [change], removals: [], keptBack: [] };
   const facts = hostFacts({ changedSinceBoot: knownValue(['libc6']) });
   assert.deepEqual(listRebootReasonsAfterUpgrade(facts, installed), ['libc6:amd64 2.41-11 → 2.41-12']);
-  assert.deepEqual(listRebootReasonsAfterUpgrade({ ...facts, restarts: says([]) }, installed), []);
+  assert.deepEqual(listRebootReasonsAfterUpgrade({ ...facts, restarts: needrestartFacts([]) }, installed), []);
 });
 
 const kernels: readonly (readonly [

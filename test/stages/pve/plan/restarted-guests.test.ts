@@ -6,7 +6,7 @@ import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, ha, service, clusterState } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
-test('a container that is restarted to move it must be named, also where the HA manager moves it', () => {
+test('lists a container that restarts to migrate, even if the HA manager moves it', () => {
   const managed = { requested: 'started', crmState: 'started' } as const;
   const seen = clusterState({
     nodes: buildThreeNodes(),

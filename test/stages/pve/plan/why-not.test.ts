@@ -23,7 +23,7 @@ const crowded = clusterState({
   guests: [guest(101, { memoryBytes: knownValue(48 * gib) }), guest(102, { node: 'pve2', memoryBytes: knownValue(4 * gib) })],
 });
 
-test('where memory is missing, the smallest change that helps must be named: how much on which node, or which guest', () => {
+test('suggests the smallest fix for missing memory: how much on which node, or which guest', () => {
   const [reason, ...more] = asked('pve1', crowded) ?? [];
   assert.deepEqual(more, []);
   assert.equal(reason?.subject, 'pve1');
@@ -32,23 +32,23 @@ test('where memory is missing, the smallest change that helps must be named: how
   assert.deepEqual(asked('101', crowded), [reason]);
 });
 
-test('what is named must indeed be enough', () => {
+test('suggests a change that is really sufficient', () => {
   assert.equal(buildClusterPlan(crowded, config({ guests: { by_vmid: { 101: 'shutdown' } } }), []).moves?.kind, 'planned');
 });
 
-test('a guest that is tied to its node must be told why, and what would free it', () => {
+test('explains why a guest is tied to its node, and what would free it', () => {
   const tied = clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
   assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
   assert.match(reason?.lift ?? '', /guests\.by_vmid\.101: shutdown/);
 });
 
-test('a guest whose policy keeps it must be told so', () => {
+test('explains that a guest stays because of its policy', () => {
   const [reason] = asked('101', clusterState({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
   assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', lift: 'guests.by_vmid.101: migrate' });
 });
 
-test('a node that is left out must be told why, and a node with nothing to do needs no lift', () => {
+test('explains why a node is excluded, and suggests nothing for a node that is up to date', () => {
   const some = clusterState({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
     { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'remove pve1 from excluded_nodes' },
@@ -59,7 +59,7 @@ test('a node that is left out must be told why, and a node with nothing to do ne
   ]);
 });
 
-test('what does not exist must not be answered', () => {
+test('returns nothing for a guest or node that does not exist', () => {
   assert.equal(asked('pve9', crowded), undefined);
   assert.equal(asked('999', crowded), undefined);
 });

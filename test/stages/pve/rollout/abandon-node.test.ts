@@ -27,8 +27,8 @@ test('leaves a node that cannot be drained unchanged and patches the others when
   const expect = `{ run: finished, nodes: { pve1: { reboots: 1 }, pve2: { reboots: 0, packages-pending: 11 }, pve3: { reboots: 1 } }, guests: { each: { running: true, interruptions: 0 } } }`;
   const { problems, log } = await runScenario(stubborn('{ failed_nodes: 1 }', expect), runProxrollAgent);
   assert.deepEqual(problems, []);
-  const said = log.find((line) => /giving up on pve2 for this run/.test(line)) ?? '';
+  const message = log.find((line) => /giving up on pve2 for this run/.test(line)) ?? '';
   // The run continues, so there is nothing to resume.
-  assert.match(said, /; then: proxroll run --node pve2 \(this run continues without it\)$/);
-  assert.doesNotMatch(said, /proxroll resume/);
+  assert.match(message, /; then: proxroll run --node pve2 \(this run continues without it\)$/);
+  assert.doesNotMatch(message, /proxroll resume/);
 });

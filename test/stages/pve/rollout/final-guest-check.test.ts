@@ -103,7 +103,7 @@ const after = {
   unseen: 'pve4: no route',
 };
 
-test('takes a placement by the HA manager for a remark, whatever its wording', () => {
+test('treats a placement by the HA manager as informational, whatever its wording', () => {
   const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
   const state = { elsewhere: [guest], oldQemu: [] };
   assert.deepEqual(listPostRunGuestProblems(state, []), []);
@@ -122,8 +122,8 @@ test('separates problems from remarks', () => {
 });
 
 test('omits a guest whose temporary change is already reported', () => {
-  const loan = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (web)', home: 'pve1', to: 'pve2' } as const;
-  assert.deepEqual(listPostRunGuestProblems({ ...after, unseen: 'pve4: no route' }, [loan]), [
+  const temporaryChange = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (web)', home: 'pve1', to: 'pve2' } as const;
+  assert.deepEqual(listPostRunGuestProblems({ ...after, unseen: 'pve4: no route' }, [temporaryChange]), [
     'some guests could not be checked: pve4: no route',
   ]);
 });

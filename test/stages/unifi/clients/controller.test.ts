@@ -103,15 +103,15 @@ test('works with the classic Network application', async () => {
 });
 
 test('reports a missing site or a read-only account before sending any command', async () => {
-  const said = async (special: UnifiControllerSpec): Promise<string> => {
+  const failureMessage = async (special: UnifiControllerSpec): Promise<string> => {
     let error: WebServiceError | undefined;
     await session({ key: simulatedUnifiKey }, async (controller) => void (error = await refusal(assertUnifiSiteWritable(controller))), {
       special,
     });
     return `${error?.message ?? ''}; ${error?.next ?? ''}`;
   };
-  assert.match(await said({ ...spec, site: 'home' }), /no site named default; available sites: home; .*machines\.network\.site/);
-  assert.match(await said({ ...spec, readOnly: true }), /has read-only access; give the account a role/);
+  assert.match(await failureMessage({ ...spec, site: 'home' }), /no site named default; available sites: home; .*machines\.network\.site/);
+  assert.match(await failureMessage({ ...spec, readOnly: true }), /has read-only access; give the account a role/);
 });
 
 test('refuses an untrusted or changed certificate before sending anything', async () => {
@@ -135,7 +135,7 @@ const refusals: readonly (readonly [
   login: ApiKeyCredentials | PasswordCredentials,
   options: Parameters<typeof session>[2],
   kind: string,
-  said: RegExp,
+  failureMessage: RegExp,
   next: RegExp,
 ])[] = [
   ['a wrong key', { key: 'x' }, {}, 'refused', /rejected the API key/, /machines\.network\.key/],
@@ -166,14 +166,14 @@ const refusals: readonly (readonly [
     /^$/,
   ],
 ];
-for (const [what, login, options, kind, said, next] of refusals)
-  test(`${what} must be named for what it is`, async () => {
+for (const [what, login, options, kind, failureMessage, next] of refusals)
+  test(`identifies ${what}`, async () => {
     await session(
       login,
       async (controller) => {
         const error = await refusal(fetchUnifiDevices(controller));
         assert.equal(error.kind, kind);
-        assert.match(error.message, said);
+        assert.match(error.message, failureMessage);
         assert.match(error.next, next);
         for (const secret of Object.values(login))
           if (secret !== 'proxroll' && secret.length > 1) assert.ok(!error.message.includes(secret));
@@ -269,7 +269,7 @@ test('either parses or rejects any device data, and never reports a device as up
   }
 });
 
-test('what a controller calls its devices stays one short line, also in the configuration that people paste', async () => {
+test('limits device names from a controller to one short line, including in suggested configuration', async () => {
   const own = { mac: '00:11:22:00:00:01', type: 'usw', adopted: true, state: 1, next_interval: 1e9 };
   const names = ['hall\nssh_user: root\u001b[2J', '\u202ehall', `'"}`, 'x'.repeat(5_000_000), '\u200b', 'no'];
   for (const name of names) {
@@ -287,7 +287,7 @@ test('what a controller calls its devices stays one short line, also in the conf
   }
 });
 
-test('takes MD5 and SHA256 fingerprints of host keys, and nothing else', async () => {
+test('accepts only MD5 and SHA256 host key fingerprints', async () => {
   const fingerprints = ['9B:5e:00:12:34:56:78:9a:bc:de:f0:12:34:56:78:9a', `SHA256:${'aB3+/'.repeat(8)}xyz`];
   const data = [...fingerprints, 'SHA256:short', ''].map((fingerprint, index) => {
     return { mac: `00:11:22:00:00:0${index}`, type: 'usw', adopted: true, state: 1, x_ssh_hostkey_fingerprint: fingerprint };
@@ -299,7 +299,7 @@ test('takes MD5 and SHA256 fingerprints of host keys, and nothing else', async (
   );
 });
 
-test('a MAC address or a version that is none is refused, and the field is named', async () => {
+test('rejects an invalid MAC address or version, and names the field', async () => {
   const own = { mac: '00:11:22:00:00:01', type: 'usw', adopted: true, state: 1, version: '7.0.1', upgradable: true };
   for (const odd of [{ mac: "x': {}" }, { version: '7\n8' }, { upgrade_to_firmware: '--x' }, { uplink: { uplink_mac: 'x' } }]) {
     const error = await refusal(fetchUnifiDevices(answering(JSON.stringify({ meta: { rc: 'ok' }, data: [{ ...own, ...odd }] }))));

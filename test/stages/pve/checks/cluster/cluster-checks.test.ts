@@ -26,7 +26,7 @@ import {
 } from '../../../../builders.ts';
 import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
-test('a healthy cluster with updates pending gives no reason to stop, only the remarks that quorum has nothing to spare and that reboots will be due', () => {
+test('finds no blocker in a healthy cluster with pending updates, and only notes the tight quorum and the reboots', () => {
   const findings = runPreflightChecks(clusterState({ nodes: buildThreeNodes() }), config(), { when: 'start' });
   assert.deepEqual(
     findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
@@ -34,7 +34,7 @@ test('a healthy cluster with updates pending gives no reason to stop, only the r
   );
 });
 
-test('a reboot that is due for several reasons is told once', () => {
+test('reports a reboot once even if it has several reasons', () => {
   const due = runPreflightChecks(
     clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
     config(),
@@ -43,7 +43,7 @@ test('a reboot that is due for several reasons is told once', () => {
   assert.equal(due.length, 1);
 });
 
-test('the votes that are left while a node is away must not be told of one that is away already', () => {
+test('does not report the remaining votes for a node that is already offline', () => {
   const nodes = buildThreeNodes('pve3', {}, { online: false });
   const quorate = quorum(buildThreeNodes(), { kind: 'none' }, { totalVotes: 2 });
   const found = runPreflightChecks(clusterState({ nodes, membership: cluster(quorate) }), config(), { when: 'start' });
@@ -53,7 +53,7 @@ test('the votes that are left while a node is away must not be told of one that 
   );
 });
 
-test('a healthy cluster gives no reason to stop before a node either', () => {
+test("finds no blocker in a healthy cluster before a node's turn", () => {
   const findings = runPreflightChecks(clusterState({ nodes: buildThreeNodes(), lock: ourLock }), config(), beforeNodeScope('pve2'));
   assert.deepEqual(
     findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
@@ -61,7 +61,7 @@ test('a healthy cluster gives no reason to stop before a node either', () => {
   );
 });
 
-test('every finding names what to do, unless it is a remark', () => {
+test('gives advice with every finding that is not just informational', () => {
   const bad = clusterState({
     nodes: buildThreeNodes('pve2', { dpkgAudit: knownValue('broken'), proxlb: knownValue(true) }, { online: false }),
     tasks: unknownValue('pvesh failed'),
@@ -71,7 +71,7 @@ test('every finding names what to do, unless it is a remark', () => {
     assert.equal(finding.next === '', finding.severity === 'info', finding.what);
 });
 
-test('one look tells all reasons: no check hides another', () => {
+test('reports all problems in one pass, so that no check hides another', () => {
   const bad = clusterState({
     nodes: buildThreeNodes('pve2', { dpkgAudit: knownValue('broken'), zfs: knownValue({ kind: 'unhealthy', text: 'DEGRADED' }) }),
     tasks: unknownValue('x'),
@@ -357,7 +357,7 @@ const inUse = (services: Parameters<typeof ha>[0], nodes?: Parameters<typeof ha>
   clusterState({ ha: knownValue({ ...ha(services, nodes), ...differs }) });
 const vm = service('vm:101', 'pve1');
 const all = (name: string, differs: object) => ({ pve1: {}, pve2: {}, pve3: {}, [name]: differs });
-const maintenanceLoan = { kind: 'ha-maintenance', node: 'pve2' } as const;
+const maintenanceChange = { kind: 'ha-maintenance', node: 'pve2' } as const;
 
 testCheck('ha', [
   ['HA that is not used is fine', { snapshot: clusterState() }, 'nothing'],
@@ -399,7 +399,7 @@ testCheck('ha', [
     'maintenance that a paused run of ours has on loan is not held against it by a check in between',
     {
       snapshot: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
-      scope: { when: 'start', run: 'r1', loans: [{ ...maintenanceLoan, sinceMs: 0 }] as never },
+      scope: { when: 'start', run: 'r1', loans: [{ ...maintenanceChange, sinceMs: 0 }] as never },
     },
     'nothing',
   ],
@@ -407,13 +407,16 @@ testCheck('ha', [
     'maintenance that is ours is not held against us',
     {
       snapshot: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
-      scope: beforeNodeScope('pve2', maintenanceLoan),
+      scope: beforeNodeScope('pve2', maintenanceChange),
     },
     'nothing',
   ],
   [
     'maintenance of another node than ours is held against us',
-    { snapshot: { ...inUse([vm], all('pve3', { state: 'maintenance' })), lock: ourLock }, scope: beforeNodeScope('pve2', maintenanceLoan) },
+    {
+      snapshot: { ...inUse([vm], all('pve3', { state: 'maintenance' })), lock: ourLock },
+      scope: beforeNodeScope('pve2', maintenanceChange),
+    },
     ['blocker', /pve3/],
   ],
   ...['migrate', 'relocate', 'request_start', 'request_stop', 'freeze', 'queued'].map(
@@ -447,7 +450,7 @@ testCheck('ha', [
     'a service kept away by our maintenance does not',
     {
       snapshot: { ...inUse([{ ...vm, maintenanceNode: 'pve2' }], all('pve2', { state: 'maintenance' })), lock: ourLock },
-      scope: beforeNodeScope('pve2', maintenanceLoan),
+      scope: beforeNodeScope('pve2', maintenanceChange),
     },
     'nothing',
   ],
@@ -833,7 +836,7 @@ testCheck('proxlb', [
   ],
 ]);
 
-test('all blockers of all nodes are told at once', () => {
+test('reports the blockers of all nodes at once', () => {
   const bad = clusterState({
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { dpkgAudit: knownValue('x') } })),
     guests: [],
@@ -851,7 +854,7 @@ testCheck('quorum', [
   ],
 ]);
 
-test('a node in maintenance by us, patched and with its disk filled by that, may reboot', () => {
+test('allows the reboot of a node that the run put in maintenance and whose disk the upgrade filled', () => {
   const nodes = ['pve1', 'pve2', 'pve3'].map((name) =>
     node(name, { facts: { fileSystems: knownValue([{ mountPoint: '/', totalBytes: 100, freeBytes: 5 }]) } }),
   );
@@ -862,7 +865,7 @@ test('a node in maintenance by us, patched and with its disk filled by that, may
     guests: [],
     ha: knownValue(ha(services, all('pve2', { state: 'maintenance', maintenanceRequested: true, lrmMode: 'maintenance' }))),
   });
-  const findings = runPreflightChecks(seen, config(), beforeNodeScope('pve2', maintenanceLoan));
+  const findings = runPreflightChecks(seen, config(), beforeNodeScope('pve2', maintenanceChange));
   assert.deepEqual(
     findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],

@@ -33,41 +33,41 @@ for (const [cluster, count, qdevice, differs, expectedVotes, threshold, answer] 
     assert.equal(facts.expectedVotes, expectedVotes);
     assert.equal(facts.threshold, threshold);
     const verdict = assessQuorumWithoutNode(facts, nodes(count), 'pve1');
-    const said = verdict.kind === 'yes' ? (verdict.survivesOneMore ? 'yes, and one more' : 'yes') : 'no';
-    assert.equal(said, answer);
+    const summary = verdict.kind === 'yes' ? (verdict.survivesOneMore ? 'yes, and one more' : 'yes') : 'no';
+    assert.equal(summary, answer);
   });
 
-test('three nodes of which one is down already: no other may go', () => {
+test('refuses to take down a second of three nodes', () => {
   const [first, second, third] = [node('pve1'), node('pve2'), node('pve3', { online: false })];
   assert.equal(assessQuorumWithoutNode(quorum([first, second, third]), [first, second, third], 'pve1').kind, 'loses-quorum');
 });
 
-test('three nodes and a quorum device whose votes are gone: no node may go', () => {
+test('refuses to take down any of three nodes if the quorum device has lost its votes', () => {
   const facts = quorum(nodes(3), device(0), { expectedVotes: 5, threshold: 3 });
   assert.deepEqual(assessQuorumWithoutNode(facts, nodes(3), 'pve1'), { kind: 'loses-quorum', votesLeft: 2, threshold: 3, pair: false });
 });
 
-test('a quorum device that is not trusted stops every node, however many votes are there', () => {
+test('blocks every node if the quorum device is not trusted, regardless of the votes', () => {
   const facts = quorum(nodes(5), device(1, false));
   assert.deepEqual(assessQuorumWithoutNode(facts, nodes(5), 'pve1'), { kind: 'qdevice-untrusted', seen: 'flags A,V on every node' });
 });
 
-test('without quorum nothing may leave', () => {
+test('refuses to take down any node without quorum', () => {
   assert.equal(assessQuorumWithoutNode(quorum(nodes(3), { kind: 'none' }, { quorate: false }), nodes(3), 'pve1').kind, 'not-quorate');
 });
 
-test('two nodes without anything to break the tie are told apart from larger clusters that lack votes', () => {
+test('distinguishes two nodes without a tiebreaker from larger clusters that lack votes', () => {
   const verdict = assessQuorumWithoutNode(quorum(nodes(2)), nodes(2), 'pve2');
   assert.deepEqual(verdict, { kind: 'loses-quorum', votesLeft: 1, threshold: 2, pair: true });
 });
 
-test('a node with more votes than the others weighs what it weighs', () => {
+test('counts all votes of a node that has more than the others', () => {
   const heavy = [node('pve1', { votes: 2 }), node('pve2'), node('pve3')];
   assert.equal(assessQuorumWithoutNode(quorum(heavy), heavy, 'pve1').kind, 'loses-quorum');
   assert.equal(assessQuorumWithoutNode(quorum(heavy), heavy, 'pve2').kind, 'yes');
 });
 
-test('a node that is offline already takes no votes with it', () => {
+test('subtracts no votes for a node that is already offline', () => {
   const five = [...nodes(4), node('pve5', { online: false })];
   assert.deepEqual(assessQuorumWithoutNode(quorum(five), five, 'pve5'), {
     kind: 'yes',
@@ -78,7 +78,7 @@ test('a node that is offline already takes no votes with it', () => {
   });
 });
 
-test('while corosync counts more votes than the nodes that are seen have, the smaller number counts', () => {
+test('uses the smaller number if corosync counts more votes than the visible nodes have', () => {
   const seen = [node('pve1'), node('pve2'), node('pve3', { online: false })];
   assert.equal(assessQuorumWithoutNode(quorum(seen, { kind: 'none' }, { totalVotes: 3 }), seen, 'pve1').kind, 'loses-quorum');
 });

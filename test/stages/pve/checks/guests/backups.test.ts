@@ -16,7 +16,7 @@ const failed = (hours: number, vmid?: number): BackupAttempt => ({
 });
 
 /** pve2 runs VM 101 and container 102. Each node has its own backup logs. */
-function site(backups: Readonly<Record<string, readonly BackupAttempt[]>>, wanted = 'any'): CheckInput {
+function buildCluster(backups: Readonly<Record<string, readonly BackupAttempt[]>>, wanted = 'any'): CheckInput {
   const nodes = ['pve1', 'pve2', 'pve3'].map((name): NodeFacts =>
     node(name, { facts: { pending: kernelPending, backups: knownValue(backups[name] ?? []) } }),
   );
@@ -25,43 +25,43 @@ function site(backups: Readonly<Record<string, readonly BackupAttempt[]>>, wante
 }
 
 testCheck('backups', [
-  ['guests with a backup of last week are fine', site({ pve2: [made(101, 160), made(102, 20)] }), 'nothing'],
-  ['a backup that was made on another node counts', site({ pve1: [made(101, 20)], pve2: [made(102, 20)] }), 'nothing'],
+  ['guests with a backup of last week are fine', buildCluster({ pve2: [made(101, 160), made(102, 20)] }), 'nothing'],
+  ['a backup that was made on another node counts', buildCluster({ pve1: [made(101, 20)], pve2: [made(102, 20)] }), 'nothing'],
   [
     'all without one are named in one line',
-    site({ pve1: [made(103, 20)] }),
+    buildCluster({ pve1: [made(103, 20)] }),
     ['warning', /^2 guests have no backup from the last 8 d/, /on pve2: vzdump 101 102/],
   ],
-  ['a home without backups is told so, and nothing more', site({}), ['info', /has never backed up any guest \| {2}\| $/]],
+  ['a home without backups is told so, and nothing more', buildCluster({}), ['info', /has never backed up any guest \| {2}\| $/]],
   [
     'a last backup that failed is none',
-    site({ pve2: [made(101, 20), failed(20, 102)] }),
+    buildCluster({ pve2: [made(101, 20), failed(20, 102)] }),
     ['warning', /^ct 102 \(dns\) has no backup/, /the last one failed/],
   ],
-  ['a later one that was made counts', site({ pve1: [failed(20, 102)], pve2: [made(101, 20), made(102, 3)] }), 'nothing'],
-  ['a failed job that names no guest counts for none', site({ pve2: [made(101, 30), made(102, 3), failed(4)] }), 'nothing'],
-  ['a job of another node says nothing', site({ pve2: [made(101, 30), made(102, 3)], pve1: [failed(4)] }), 'nothing'],
+  ['a later one that was made counts', buildCluster({ pve1: [failed(20, 102)], pve2: [made(101, 20), made(102, 3)] }), 'nothing'],
+  ['a failed job that names no guest counts for none', buildCluster({ pve2: [made(101, 30), made(102, 3), failed(4)] }), 'nothing'],
+  ['a job of another node says nothing', buildCluster({ pve2: [made(101, 30), made(102, 3)], pve1: [failed(4)] }), 'nothing'],
 ]);
 
-const [first, ...others] = site({ pve2: [made(101, 20), made(102, 20)] }).snapshot.nodes;
+const [first, ...others] = buildCluster({ pve2: [made(101, 20), made(102, 20)] }).snapshot.nodes;
 const unread = (name = 'pve1'): NodeFacts =>
   node(name, { facts: { pending: kernelPending, backups: unknownValue('grep: Input/output error') } });
 
 testCheck('backups', [
   [
     'what cannot be read is not needed where another node has it',
-    { snapshot: { ...site({}).snapshot, nodes: [unread(), ...others] } },
+    { snapshot: { ...buildCluster({}).snapshot, nodes: [unread(), ...others] } },
     'nothing',
   ],
   [
     'what cannot be read is neither there nor missing',
-    { snapshot: { ...site({}).snapshot, nodes: [...(first === undefined ? [] : [first]), unread('pve2')] } },
+    { snapshot: { ...buildCluster({}).snapshot, nodes: [...(first === undefined ? [] : [first]), unread('pve2')] } },
     ['warning', /^cannot tell whether 2 guests have a backup/, /Input/],
   ],
 ]);
 
-test('a run that takes longer than a backup stays young goes on', () => {
-  assert.deepEqual(runCheck('backups', { ...site({}, '2d'), scope: beforeNodeScope('pve2') }), []);
+test('continues a run that outlasts the maximum backup age', () => {
+  assert.deepEqual(runCheck('backups', { ...buildCluster({}, '2d'), scope: beforeNodeScope('pve2') }), []);
 });
 
 const stored = (hours: number): BackupListing => ({
@@ -91,7 +91,7 @@ testCheck('backups', [
   ['only warns about an unknown state on a node with nothing to do', required([offline], knownValue(packageSet())), ['warning']],
 ]);
 
-test('marks a backup that is being made as a blocker that ends by itself', () => {
+test('marks a running backup as a transient blocker', () => {
   const findings = runCheck('backups', required([stored(50)], kernelPending, 'backup'));
   assert.deepEqual(
     findings.map(({ severity, seen, passes }) => ({ severity, seen, passes })),

@@ -221,7 +221,7 @@ testCheck('memory', [
   ],
 ]);
 
-test('memory: two nodes that could each be emptied alone are judged each for itself', () => {
+test('memory: evaluates the drain of each of two nodes separately', () => {
   const guests = [guest(101, { memoryBytes: knownValue(20 * gib) }), guest(102, { node: 'pve2', memoryBytes: knownValue(20 * gib) })];
   assert.deepEqual(runCheck('memory', where(...guests)), []);
 });
@@ -364,18 +364,18 @@ const spread = [1, 2, 3].map((at) => guest(100 + at, { node: `pve${at}`, ...loca
 const oneLine = (asked: CheckInput): readonly [what: string, lines: readonly string[] | undefined][] =>
   runCheck('guest-moves', asked).map(({ what, fixes = [] }) => [what, fixes[0]?.lines]);
 
-test('guest-moves: guests with local disks are one finding, and one line lets all of them be shut down', () => {
+test('guest-moves: groups guests with local disks in one finding, with one config line to shut them all down', () => {
   const what = '3 guests have local disks and cannot move: vm 101, vm 102, vm 103';
   assert.deepEqual(oneLine(where(...spread)), [[what, ['guests.default: shutdown']]]);
 });
 
-test('guest-moves: where another guest can move, only those that cannot are shut down', () => {
+test('guest-moves: suggests shutting down only the guests that cannot migrate', () => {
   const what = '3 guests have local disks and cannot move: vm 101, vm 102, vm 103';
   const lines = [101, 102, 103].map((vmid) => `guests.by_vmid.${vmid}: shutdown`);
   assert.deepEqual(oneLine(where(...spread, guest(104))), [[what, lines]]);
 });
 
-test('guest-moves: a key that the file has already is named with its line, as a second one would be refused', () => {
+test('guest-moves: points to the line of an existing key, because a duplicate would be refused', () => {
   const loadedFrom = (text: string) => {
     const loaded = parseConfigText(text, '/c.yaml');
     assert.ok('config' in loaded);

@@ -19,7 +19,7 @@ const simulated = (name: string, fix: (text: string) => string = (text) => text)
   const text = fix(name.includes('\n') ? name : readRecordedText('debian-12', name).replace(/^# .*\n/gm, ''));
   return parseAptSimulation(text.includes('---- stdout') ? text.slice(text.indexOf('\n', text.indexOf('---- stdout')) + 1) : text, source);
 };
-const site = (pending: ReturnType<typeof parseAptSimulation>) =>
+const buildCluster = (pending: ReturnType<typeof parseAptSimulation>) =>
   clusterState({ nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(pending) } }), node('pve3')] });
 const inst =
   (...lines: readonly string[]) =>
@@ -94,7 +94,7 @@ const situations: readonly (readonly [
 
 for (const [situation, set, finding, decision] of situations)
   test(`${situation}: ${finding === 'nothing' ? 'no finding' : `a finding about ${finding.source}`}, and the node is ${decision}`, () => {
-    const seen = site(set);
+    const seen = buildCluster(set);
     const found = runCheck('packages', { snapshot: seen });
     if (finding === 'nothing') assert.deepEqual(found, []);
     else assert.match(found.map(({ what, seen: text }) => `${what}: ${text}`).join(' | '), finding);
@@ -104,13 +104,13 @@ for (const [situation, set, finding, decision] of situations)
     if (decision === 'left alone') assert.ok(isEmptyPackageSet(set));
   });
 
-test('what is deferred by phasing is told apart from what is kept back', () => {
+test('distinguishes phased updates from packages that are kept back', () => {
   const { keptBack, phased } = simulated('apt-get-s-dist-upgrade-phased.CONSTRUCTED');
   assert.deepEqual(phased, ['python3-distupgrade', 'ubuntu-release-upgrader-core']);
   assert.deepEqual(keptBack, ['linux-generic', 'linux-headers-generic', 'linux-image-generic', ...phased]);
 });
 
-test('a dead source is a failure that a person must mend, not one that passes', () => {
+test('treats a dead repository as a permanent failure', () => {
   for (const line of readRecordedText('debian-12', 'apt-get-update-partial-failure')
     .split('\n')
     .filter((each) => each.startsWith('E: Failed')))
@@ -125,7 +125,7 @@ dpkg --configure <package> or the configure menu option in dselect:
 const step = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', set: packageSet('pve-manager', 'libpam-runtime') } as const;
 const ours = { whole: true };
 
-test('packages that dpkg calls half configured are told by name', () =>
+test('names the packages that dpkg reports as half configured', () =>
   assert.deepEqual([listPackagesInDpkgAudit(audit), listPackagesInDpkgAudit('')], [['pve-manager', 'libpam-runtime'], []]));
 
 const untriggered = `${audit}
@@ -135,7 +135,7 @@ has not yet been done.  Trigger processing can be requested using
 dselect or dpkg --configure --pending (or dpkg --triggers-only):
  man-db               tools for reading manual pages`;
 /** This is the audit of dpkg 1.21 for a newly installed package. For an upgraded package, it prints only the first paragraph. */
-const inMess = `The following packages are in a mess due to serious problems during
+const reinstallAudit = `The following packages are in a mess due to serious problems during
 installation.  They must be reinstalled for them (and any packages
 that depend on them) to function properly:
  pve-manager          (no description available)
@@ -144,12 +144,12 @@ The following packages are missing the list control file in the
 database, they need to be reinstalled:
  pve-manager          (no description available)`;
 
-test('what was being unpacked is installed anew in the planned version, and nothing else', () => {
-  assert.deepEqual(listPackagesToReinstall(inMess, packageSet('pve-manager', 'bash')), [
+test('reinstalls only the half-unpacked packages, in the planned version', () => {
+  assert.deepEqual(listPackagesToReinstall(reinstallAudit, packageSet('pve-manager', 'bash')), [
     `pve-manager=${packageSet('pve-manager').changes[0]?.to}`,
   ]);
   assert.deepEqual(listPackagesToReinstall(untriggered, packageSet('pve-manager')), []);
-  assert.equal(formatDpkgRepairCommands(inMess), 'dpkg --configure -a; apt-get install --reinstall pve-manager');
+  assert.equal(formatDpkgRepairCommands(reinstallAudit), 'dpkg --configure -a; apt-get install --reinstall pve-manager');
   assert.equal(formatDpkgRepairCommands(audit), 'dpkg --configure -a; apt-get -f install');
 });
 
@@ -158,7 +158,7 @@ modifying it, some of the following problems might just be due to that.
 ${audit}`;
 const auditOf = (dpkgAudit: string) =>
   clusterState({ nodes: [node('pve1'), node('pve2', { facts: { dpkgAudit: knownValue(dpkgAudit) } }), node('pve3')] });
-const looks = [
+const states = [
   ['before a run, what another program is changing packages is at only tells', locked, { when: 'start' }, ['warning']],
   [
     'once lists are fresh, what another program is changing packages is at is waited for',
@@ -175,7 +175,7 @@ const looks = [
   ['what nobody is at was interrupted', audit, { when: 'start' }, ['blocker']],
   ['a whole dpkg is nothing to tell', '', { when: 'start' }, []],
 ] as const;
-for (const [obligation, text, scope, severities] of looks)
+for (const [obligation, text, scope, severities] of states)
   test(obligation, () => {
     const found = runCheck('dpkg', { snapshot: auditOf(text), scope });
     assert.deepEqual(

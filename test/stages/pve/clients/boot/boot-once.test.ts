@@ -74,14 +74,14 @@ const packages: readonly (readonly [installed: InstalledVersions, lacks: string 
   [{ systemd: '257.8-1~deb13u2', 'systemd-boot-efi': '257.8-1~deb13u2' }, 'systemd-boot-tools'],
 ];
 for (const [installed, lacks] of packages)
-  test(`a node with ${Object.keys(installed).join(' and ')} ${installed['systemd'] ?? ''} lacks ${lacks ?? 'nothing'} to tell systemd-boot what to take once`, () => {
+  test(`a node with ${Object.keys(installed).join(' and ')} ${installed['systemd'] ?? ''} lacks ${lacks ?? 'nothing'} to set a one-shot systemd-boot entry`, () => {
     const found = facts({ loader: managed, oneShot: true, installed });
     assert.ok(found.known);
     assert.equal(found.value.can ? undefined : found.value.lacks, lacks);
     assert.equal(found.value.can, lacks === undefined);
   });
 
-test('what matters and was not read leaves it unknown', () => {
+test('returns unknown if a required fact could not be read', () => {
   const read = {
     loader: knownValue<BootLoader>(managed),
     knowsOneShot: knownValue(true),
@@ -98,7 +98,7 @@ function answer<T>(query: Query<T>, stdout: string, exitCode = 0, stderr = ''): 
   return parseQueryCommandResult(query, { exitCode, stdout, stderr, tookMs: 0 }, 'pve1');
 }
 
-test('the fourth bit of what a loader can do is an entry for one boot', () => {
+test('reads one-shot support from the fourth bit of the loader features', () => {
   assert.deepEqual(answer(supportsOneShotBootQuery, ' 06 00 00 00 7f 00 00 00 00 00 00 00\n'), knownValue(true));
   assert.deepEqual(answer(supportsOneShotBootQuery, ' 06 00 00 00 77 00 00 00 00 00 00 00\n'), knownValue(false));
   const missing = 'od: /sys/firmware/efi/efivars/LoaderFeatures: No such file or directory\n';
@@ -108,7 +108,7 @@ test('the fourth bit of what a loader can do is an entry for one boot', () => {
   assert.equal(answer(supportsOneShotBootQuery, '', 1, 'od: x: Permission denied\n').known, false);
 });
 
-test('a default of the loader is a variable that is there', () => {
+test('detects a loader default from the presence of its variable', () => {
   assert.deepEqual(answer(hasSystemdBootDefaultEntryQuery, `${getBootLoaderEfiVariablePath('LoaderEntryDefault')}\n`), knownValue(true));
   assert.deepEqual(
     answer(hasSystemdBootDefaultEntryQuery, '', 1, "stat: cannot statx 'x': No such file or directory\n"),
@@ -117,7 +117,7 @@ test('a default of the loader is a variable that is there', () => {
   assert.equal(answer(hasSystemdBootDefaultEntryQuery, '', 1, "stat: cannot statx 'x': Permission denied\n").known, false);
 });
 
-test("what GRUB's folder lies on is read from findmnt", () => {
+test("reads the file system of GRUB's directory from findmnt", () => {
   const text = '{"filesystems": [{"fstype":"ext4", "source":"/dev/mapper/pve-root", "options":"rw,relatime"}]}';
   assert.deepEqual(answer(grubMountQuery, text), knownValue({ type: 'ext4', source: '/dev/mapper/pve-root', options: 'rw,relatime' }));
   assert.deepEqual(answer(grubMountQuery, '', 1), knownValue('none'));

@@ -9,23 +9,23 @@ import {
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { parsed } from '../../../../clients/command-results.ts';
 
-const told = 'nvme nvme0: I/O tag 12 (100c) QID 3 timeout\nnvme nvme0: I/O tag 400 (190a) QID 7 timeout\nACPI Error: AE_NOT_FOUND\n';
+const output = 'nvme nvme0: I/O tag 12 (100c) QID 3 timeout\nnvme nvme0: I/O tag 400 (190a) QID 7 timeout\nACPI Error: AE_NOT_FOUND\n';
 
-test('an error of the kernel that differs by numbers only is the same one', () => {
+test('treats kernel errors that differ only in numbers as the same', () => {
   const once = ['nvme nvme0: I/O tag # (#) QID # timeout', 'ACPI Error: AE_NOT_FOUND'];
-  assert.deepEqual(parsed(kernelErrorsQuery, told), once);
+  assert.deepEqual(parsed(kernelErrorsQuery, output), once);
 });
 
-test('what the journal has lost is told by the kernel itself, and where that may not be asked the journal counts', () => {
+test('reads messages that the journal lost from the kernel, and falls back to the journal if that is denied', () => {
   assert.deepEqual(mergeKernelErrors(knownValue(['b']), knownValue(['a', 'b'])), knownValue(['a', 'b']));
   assert.deepEqual(mergeKernelErrors(knownValue(['b']), unknownValue('not permitted')), knownValue(['b']));
   assert.equal(mergeKernelErrors(unknownValue('no journal'), knownValue(['a'])).known, false);
 });
 
-test('the kernel and its journal tell a message in the same words, whoever is named before it', () => {
-  const fromThreads = told.replace(/^/gm, '[    T1] ').replace(/\[ {4}T1\] $/, '');
-  assert.deepEqual(parsed(dmesgErrorsQuery, fromThreads), parsed(kernelErrorsQuery, told));
-  assert.deepEqual(parsed(dmesgErrorsQuery, told), parsed(kernelErrorsQuery, told));
+test('normalizes a message from the kernel and from the journal alike, whatever its prefix', () => {
+  const fromThreads = output.replace(/^/gm, '[    T1] ').replace(/\[ {4}T1\] $/, '');
+  assert.deepEqual(parsed(dmesgErrorsQuery, fromThreads), parsed(kernelErrorsQuery, output));
+  assert.deepEqual(parsed(dmesgErrorsQuery, output), parsed(kernelErrorsQuery, output));
 });
 
 const same: readonly (readonly [what: string, one: string, other: string])[] = [
@@ -36,7 +36,7 @@ const same: readonly (readonly [what: string, one: string, other: string])[] = [
   ['the identity of a table', 'ACPI BIOS Error (20240827/dswload2-162)', 'ACPI BIOS Error (20250404/dswload2-163)'],
 ];
 for (const [what, one, other] of same)
-  test(`${what} makes no other message`, () => assert.equal(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
+  test(`treats ${what} as the same message`, () => assert.equal(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
 
 const different: readonly (readonly [what: string, one: string, other: string])[] = [
   ['another disk', 'I/O error, dev sda, sector 12', 'I/O error, dev sdb, sector 12'],
@@ -44,9 +44,9 @@ const different: readonly (readonly [what: string, one: string, other: string])[
   ['another cause', 'EXT4-fs error: bad header', 'EXT4-fs error: bad extent'],
 ];
 for (const [what, one, other] of different)
-  test(`${what} is another message`, () => assert.notEqual(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
+  test(`treats ${what} as a different message`, () => assert.notEqual(maskNumbersInKernelMessage(one), maskNumbersInKernelMessage(other)));
 
-test('a message that was shortened already stays as it is, also one that an older release has shortened', () => {
+test('leaves a normalized message unchanged, even one from an older release', () => {
   for (const line of same.flatMap(([, one, other]) => [one, other]))
     assert.equal(maskNumbersInKernelMessage(maskNumbersInKernelMessage(line)), maskNumbersInKernelMessage(line));
   // Release 0.1.0 did not mask the parts of an address that contain no digit.

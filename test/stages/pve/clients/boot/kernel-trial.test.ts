@@ -30,7 +30,7 @@ submenu 'Advanced options for Proxmox VE GNU/Linux' $menuentry_id_option 'gnulin
 menuentry 'Memory test' $menuentry_id_option 'memtest' {
 `;
 
-test("GRUB's kernels are found below the advanced options, each with the entry that a pin would name", () => {
+test("finds GRUB's kernels under the advanced options, each with the entry that a pin would use", () => {
   const entries = parseGrubEntries(menu, { host: 'pve1', command: 'cat' });
   assert.deepEqual(
     [...entries],
@@ -41,7 +41,7 @@ test("GRUB's kernels are found below the advanced options, each with the entry t
   );
 });
 
-test("a list that does not forget, or is not the usual one, is not taken for GRUB's", () => {
+test("does not accept a persistent or nonstandard menu as GRUB's", () => {
   assert.equal(answer(grubMenuQuery, menu).known, true);
   for (const strange of [
     '',
@@ -52,7 +52,7 @@ test("a list that does not forget, or is not the usual one, is not taken for GRU
     assert.equal(answer(grubMenuQuery, strange).known, false);
 });
 
-test('the entry for one boot is a text in UTF-16 behind four bytes of attributes', () => {
+test('reads the one-shot entry as UTF-16 text after four attribute bytes', () => {
   const bytes = (text: string) =>
     [7, 0, 0, 0, ...Buffer.from(`${text}\0`, 'utf16le')].map((byte) => ` ${byte.toString(16).padStart(2, '0')}`);
   const lines = bytes('proxmox-6.17.2-1-pve.conf')
@@ -64,7 +64,7 @@ test('the entry for one boot is a text in UTF-16 behind four bytes of attributes
   for (const strange of ['', ' 07 00', ' 07 00 00 00 70 gg']) assert.equal(answer(oneShotBootEntryQuery, strange).known, false);
 });
 
-test("GRUB's entry for one boot is a variable among others", () => {
+test("finds GRUB's one-shot entry among other variables", () => {
   assert.deepEqual(
     answer(grubNextEntryQuery, 'saved_entry=0\nnext_entry=gnulinux-advanced-1>gnulinux-2\n'),
     knownValue('gnulinux-advanced-1>gnulinux-2'),
@@ -98,7 +98,7 @@ const set: readonly [by: BootOnceLoader, commands: readonly string[]][] = [
   ['grub', ['proxmox-boot-tool kernel pin 6.14.8-2-pve', 'grub-reboot gnulinux-advanced-1a2b>gnulinux-6.17.2-1-pve-advanced-1a2b']],
 ];
 for (const [by, commands] of set)
-  test(`${by} gets its default before the kernel that is tried, so that being cut short leaves the node as it runs`, async () => {
+  test(`sets the ${by} default before the trial kernel, so that an interruption keeps the running kernel`, async () => {
     const { shell, changed } = host({ cat: menu });
     await armKernelTrial({ shell, host: { name: 'pve1', own: true } }, { by, kernel: '6.17.2-1-pve', before: '6.14.8-2-pve' });
     assert.deepEqual(
@@ -107,14 +107,14 @@ for (const [by, commands] of set)
     );
   });
 
-test("a kernel that is not in GRUB's list is not tried", async () => {
+test("refuses a trial of a kernel that is not in GRUB's menu", async () => {
   const { shell, changed } = host({ cat: menu });
   const trial = { by: 'grub', kernel: '6.20.0-1-pve', before: '6.14.8-2-pve' } as const;
   await assert.rejects(armKernelTrial({ shell, host: { name: 'pve1', own: true } }, trial), /kernel 6\.20\.0-1-pve/);
   assert.ok(changed.every((argv) => argv[0] !== 'grub-reboot'));
 });
 
-test('nothing is taken back where nothing is set', async () => {
+test('reverts nothing if nothing is set', async () => {
   const there = host({ 'grub-editenv': 'next_entry=x\n' });
   await clearOneShotBootEntry({ shell: there.shell, host: { name: 'pve1', own: true } }, 'grub');
   assert.deepEqual(there.changed, [['grub-editenv', '/boot/grub/grubenv', 'unset', 'next_entry']]);

@@ -14,7 +14,7 @@ import { assertUnparsable, parsed, source } from '../../../../clients/command-re
 
 const missing = (path: string) => ({ exitCode: 1, stderr: `cat: ${path}: No such file or directory` });
 
-test('a kernel that is locked down takes no other', () => {
+test('rules out kexec under kernel lockdown', () => {
   assert.equal(parsed(isKernelLockedDownQuery, '[none] integrity confidentiality\n'), false);
   assert.equal(parsed(isKernelLockedDownQuery, 'none [integrity] confidentiality\n'), true);
   assert.equal(parsed(isKernelLockedDownQuery, '', missing('/sys/kernel/security/lockdown')), false);
@@ -24,19 +24,19 @@ test('a kernel that is locked down takes no other', () => {
   });
 });
 
-test('kexec can be switched off, and a kernel may not have it', () => {
+test('detects that kexec is disabled or unsupported', () => {
   assert.equal(parsed(isKexecDisabledQuery, '0\n'), false);
   assert.equal(parsed(isKexecDisabledQuery, '1\n'), true);
   assert.equal(parsed(isKexecDisabledQuery, '', missing('/proc/sys/kernel/kexec_load_disabled')), true);
 });
 
-test('a loaded driver of the list is named', () => {
+test('names a loaded driver that is on the blocklist', () => {
   assert.deepEqual(parsed(kexecUnsafeDriversQuery, '/sys/module/i915\n', { exitCode: 1 }), ['i915']);
   assert.deepEqual(parsed(kexecUnsafeDriversQuery, '', { exitCode: 1 }), []);
   assert.throws(() => parsed(kexecUnsafeDriversQuery, '', { exitCode: 127 }), CommandFailedError);
 });
 
-test('a kernel knows whether another one has started it', () => {
+test('detects whether the kernel was started by kexec', () => {
   assert.equal(parsed(wasBootedByKexecQuery, '208\n'), true, 'kexec');
   assert.equal(parsed(wasBootedByKexecQuery, '33\n'), false, 'GRUB');
 });
@@ -55,7 +55,7 @@ submenu 'Advanced options' {
 }
 `;
 
-test('a kernel gets the command line that GRUB would give', () => {
+test('passes the same kernel command line as GRUB would', () => {
   assert.equal(parseGrubCommandLine(menu, '6.17.4-2-pve', source), 'root=/dev/mapper/pve-root ro quiet intel_iommu=on');
   assertUnparsable(() => parseGrubCommandLine(menu, '6.14.11-4-pve', source), {
     command: 'the command',
@@ -64,13 +64,13 @@ test('a kernel gets the command line that GRUB would give', () => {
   assertUnparsable(() => parseGrubCommandLine(menu, '6.17', source), { command: 'the command', field: /^kernel 6.17$/ });
 });
 
-test('a kernel that does not come up resets the node, unless its command line says something else', () => {
+test('resets the node on a panic unless the command line says otherwise', () => {
   const line = (text: string, delay: string) => buildKexecLoadCommand('6.17.4-2-pve', text, delay).argv.at(-1);
   assert.equal(line('root=x ro', '10'), '--command-line=root=x ro panic=30 systemd.set_credential=sysctl.extra:kernel.panic=10');
   assert.equal(line('root=x panic=5', '0'), '--command-line=root=x panic=5');
 });
 
-test('what the running kernel does after a panic is read, also where it reboots at once', () => {
+test('reads the panic setting of the running kernel, including an immediate reboot', () => {
   assert.equal(parsed(kernelPanicRebootDelayQuery, '0\n'), '0');
   assert.equal(parsed(kernelPanicRebootDelayQuery, '-1\n'), '-1');
   assertUnparsable(() => parsed(kernelPanicRebootDelayQuery, '0 init=/bin/sh\n'), {

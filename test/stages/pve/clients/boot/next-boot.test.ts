@@ -5,7 +5,7 @@ import { CommandFailedError } from '../../../../../src/clients/core/command.ts';
 
 const answer = (stdout: string, exitCode = 0) => ({ exitCode, stdout, stderr: '', tookMs: 1 });
 
-test('a name must lead to each of its addresses once, and to none where it is not found', () => {
+test('resolves a name to each of its addresses once, and to none if it is not found', () => {
   const query = resolveHostnameQuery('pve2');
   const lines = '10.98.0.2       STREAM pve2\n10.98.0.2       DGRAM  \n10.98.0.2       RAW    \nfd00::2         STREAM \n';
   assert.deepEqual(query.parse(answer(lines), 'pve2'), ['10.98.0.2', 'fd00::2']);
@@ -13,7 +13,7 @@ test('a name must lead to each of its addresses once, and to none where it is no
   assert.throws(() => query.parse(answer('', 127), 'pve2'), CommandFailedError);
 });
 
-test('only file systems without which a node does not boot must be needed', () => {
+test('requires only the file systems that a node needs to boot', () => {
   const rows = `/dev/pve/root / errors=remount-ro
 UUID=5C1A-93F0 /boot/efi defaults
 UUID=0e3c7f1e-8f5d /mnt/a\\x20b defaults

@@ -11,7 +11,7 @@ import { assertUnparsable, parsed } from '../../../../clients/command-results.ts
 
 const missing = { exitCode: 1, stderr: 'cat: /sys/class/watchdog/watchdog0/nowayout: No such file or directory' };
 
-test('a watchdog stays on unless the kernel says that it can be switched off', () => {
+test('assumes that a watchdog stays on unless the kernel says that it can be disabled', () => {
   assert.equal(parsed(isWatchdogUnstoppableQuery, '247:0\n0\n'), false);
   assert.equal(parsed(isWatchdogUnstoppableQuery, '247:0\n1\n'), true);
   assert.equal(parsed(isWatchdogUnstoppableQuery, '247:0\n', missing), true, 'the kernel does not tell');
@@ -19,19 +19,19 @@ test('a watchdog stays on unless the kernel says that it can be switched off', (
   assert.throws(() => parsed(isWatchdogUnstoppableQuery, '', { exitCode: 127 }), CommandFailedError);
 });
 
-test('new network settings wait where their file is there', () => {
+test('detects pending network settings from their file', () => {
   assert.equal(parsed(hasPendingNetworkConfigQuery, '/etc/network/interfaces.new\n'), true);
   const stderr = "stat: cannot statx '/etc/network/interfaces.new': No such file or directory";
   assert.equal(parsed(hasPendingNetworkConfigQuery, '', { exitCode: 1, stderr }), false);
 });
 
-test('a service that is active and stops for nothing is not started again', () => {
+test('lists the active services that a soft reboot would not restart', () => {
   const units = 'Id=zfs-mount.service\nConflicts=\nActiveState=active\n\nId=ovs-vswitchd.service\nConflicts=\nActiveState=inactive\n';
   assert.deepEqual(parsed(softRebootUnsafeUnitsQuery, units), ['zfs-mount.service']);
   assert.deepEqual(parsed(softRebootUnsafeUnitsQuery, units.replace('Conflicts=', 'Conflicts=umount.target')), []);
 });
 
-test('neither the first process nor those of the kernel are programs that ran on', () => {
+test('does not count PID 1 or kernel threads as surviving processes', () => {
   const rows =
     '      1       0  864000 systemd\n      2       0  864000 kthreadd\n     17       2  864000 kworker/0:1-events\n    812       1      12 pve-ha-lrm\n';
   assert.deepEqual(parsed(runningProgramsQuery, rows), [{ name: 'pve-ha-lrm', forS: 12 }]);

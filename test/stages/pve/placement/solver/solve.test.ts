@@ -38,28 +38,28 @@ function planned(of: PlacementProblem) {
   return plan;
 }
 
-test('guests must rotate onto the node just finished, so that only those of the first move twice', () => {
+test('rotates guests onto the node just finished, so that only those of the first node move twice', () => {
   const plan = planned(problem([20, 20, 20, 20], [[9], [8, 2], [5, 5], [4, 3]]));
   assert.equal(plan.movedBytes, 36 + 7);
   assert.equal(plan.turns[0]?.node, 3);
 });
 
-test('guests that return must move twice and no more', () => {
+test('moves returning guests exactly twice', () => {
   const plan = planned(problem([20, 20, 20], [[9], [8, 2], [5, 5]], { returns: true }));
   assert.equal(plan.movedBytes, 2 * 29);
 });
 
-test('the node that carries the run must be the last, even if it is the emptiest', () => {
+test('schedules the local node last, even if it is the emptiest', () => {
   const plan = planned(problem([20, 20, 20], [[1], [9], [9]], { last: 0 }));
   assert.equal(plan.turns.at(-1)?.node, 0);
 });
 
-test('nodes without a turn must take guests first, since nobody moves off them again', () => {
+test('prefers target nodes that will not be drained', () => {
   const plan = planned(problem([20, 20, 40], [[9], [8, 2], []], { turns: [0, 1] }));
   assert.equal(plan.movedBytes, 19);
 });
 
-test('where two holes are too small for one guest, another one must make room for it, and go home where guests return', () => {
+test('moves another guest to make room if free memory is fragmented, and moves it back if guests return', () => {
   for (const returns of [false, true]) {
     // The guest on pve1 needs 6, and each of the other nodes has only 4 free.
     const tight = problem([10, 10, 10], [[6], [4, 2], [3, 3]], { turns: [0], returns });
@@ -67,26 +67,26 @@ test('where two holes are too small for one guest, another one must make room fo
   }
 });
 
-test('two guests that must change places must do so by way of a third node', () => {
+test('swaps two guests through a third node', () => {
   // Only swapping 5 for 4 frees enough on pve2, and neither guest fits on the other's node until one has left.
   const tight = problem([12, 12, 12], [[6], [5, 2], [4, 4]], { turns: [0] });
   const plan = planned(tight);
   assert.ok(plan.movedBytes >= 6);
 });
 
-test('a guest must never be planned where it may not run, whatever that costs', () => {
+test('never plans a guest on a node where it may not run, whatever the cost', () => {
   const tied = only(problem([20, 20, 20], [[9], [8], [7]]), 101, { allowed: [true, true, false] });
   const plan = planned(tied);
   assert.ok(plan.turns.flatMap(({ out, back }) => [...out, ...back]).every(({ guest, to }) => guest !== 0 || to !== 2));
 });
 
-test('guests of the HA manager must be home again after the turn of their node', () => {
+test('returns HA guests to their node after its turn', () => {
   const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager' }));
   // Its node is drained first, so no guest has to leave that node permanently.
   assert.equal(plan.movedBytes, 15 + 5);
 });
 
-test('guests of the HA manager that belong together must leave together, to a node that has room for all of them', () => {
+test('moves HA guests with affinity together, to a node that has room for all of them', () => {
   let three = problem([20, 9, 14], [[4, 6, 2], [3], [1]], { turns: [0], rules: [{ kind: 'together', guests: [0, 1] }] });
   for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
   const plan = planned(three);
@@ -97,7 +97,7 @@ test('guests of the HA manager that belong together must leave together, to a no
   );
 });
 
-test('guests of the HA manager that are kept apart must not meet on another node', () => {
+test('keeps HA guests with anti-affinity on different nodes', () => {
   let three = problem([20, 20, 20], [[4], [3], []], { turns: [0, 1], rules: [{ kind: 'apart', guests: [0, 1] }] });
   for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
   const plan = planned(three);
@@ -107,8 +107,9 @@ test('guests of the HA manager that are kept apart must not meet on another node
   );
 });
 
-test('a manager that counts services must be foreseen where it goes, room or not: what it wants most, then the fewest services, then by name', () => {
-  const managed = (wish: readonly (number | undefined)[]) => ({ mover: 'manager', managed: { sid: 'vm:101', priorities: wish } }) as const;
+test('predicts the basic HA scheduler by priority, then service count, then name, regardless of free memory', () => {
+  const managed = (priorities: readonly (number | undefined)[]) =>
+    ({ mover: 'manager', managed: { sid: 'vm:101', priorities: priorities } }) as const;
   const where = (given: PlacementProblem) => {
     const plan = solvePlacement(given);
     return plan.kind === 'planned'
@@ -132,14 +133,14 @@ test('a manager that counts services must be foreseen where it goes, room or not
   assert.equal(where(reckoning), 2, 'one that looks at memory too goes elsewhere');
 });
 
-test("a manager that takes ZFS's cache for memory in use must be foreseen on the node that seems emptiest, and have room there", () => {
+test('predicts the target of an HA scheduler that counts the ZFS cache as used memory, and leaves room there', () => {
   const to = (cached: readonly number[], others: readonly number[], totals = [20, 20, 20]) => {
     const given = problem(totals, [[8], [others[0] ?? 0], [others[1] ?? 0]], { turns: [0] });
     const managed = only(given, 101, { mover: 'manager', managed: { sid: 'vm:101', priorities: [0, 0, 0] } });
-    const seeming = totals.map((totalBytes, index) => ({ totalBytes, cachedBytes: cached[index] ?? 0 }));
+    const apparentMemory = totals.map((totalBytes, index) => ({ totalBytes, cachedBytes: cached[index] ?? 0 }));
     const plan = solvePlacement({
       ...managed,
-      reportedMemory: seeming,
+      reportedMemory: apparentMemory,
       guests: managed.guests.map((guest) => ({ ...guest, neverDisplaced: true })),
     });
     if (plan.kind === 'planned') return { goes: plan.turns[0]?.out.find(({ guest }) => guest === 0)?.to };
@@ -151,7 +152,7 @@ test("a manager that takes ZFS's cache for memory in use must be foreseen on the
   assert.deepEqual(to([0, 0, 0], [3, 6], [20, 20, 60]), { goes: 2 }, 'the smallest part in use, not the fewest bytes');
 });
 
-test('where the manager sends a guest to a node without room, another guest must make room for it there', () => {
+test('moves another guest away if the HA manager picks a node without room', () => {
   const full = problem([20, 20, 20], [[8], [14], [1]], { turns: [0], services: [0, 0, 0] });
   const plan = planned(only(full, 101, { mover: 'manager', managed: { sid: 'vm:101', priorities: [0, 0, 0] } }));
   assert.deepEqual(plan.turns[0]?.out, [
@@ -160,13 +161,13 @@ test('where the manager sends a guest to a node without room, another guest must
   ]);
 });
 
-test('guests that the manager does not bring back must stay where it sent them when guests rotate', () => {
+test('leaves guests without failback where the HA manager put them when guests rotate', () => {
   const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager', noFailback: true }));
   assert.equal(plan.movedBytes, 15 + 5);
   assert.ok(plan.turns.every(({ back }) => back.length === 0));
 });
 
-test('guests that belong together and fit nowhere together have no plan, though each would fit', () => {
+test('finds no plan for guests with affinity that fit only separately', () => {
   let three = problem([20, 8, 8], [[5, 5], [], []], { turns: [0], rules: [{ kind: 'together', guests: [0, 1] }] });
   for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
   const plan = solvePlacement(three);
@@ -174,29 +175,29 @@ test('guests that belong together and fit nowhere together have no plan, though 
   assert.equal(planned({ ...three, rules: [] }).kind, 'planned');
 });
 
-test('what cannot be must be said with node and bytes', () => {
+test('reports an infeasible drain with the node and the missing bytes', () => {
   const full = solvePlacement(problem([10, 10, 10], [[8], [8], [8]]));
   assert.deepEqual(full, { kind: 'impossible', node: 0, missingBytes: 4, among: [0, 1, 2] });
   const large = solvePlacement(problem([20, 10, 10], [[15], [], []]));
   assert.deepEqual(large, { kind: 'impossible', node: 0, missingBytes: 5, among: [1, 2] });
 });
 
-test('guests that are tied to the same few nodes must be added up by themselves', () => {
+test('checks capacity separately for guests that are restricted to the same nodes', () => {
   let tied = problem([10, 10, 100], [[6], [6], []]);
   for (const vmid of [101, 102]) tied = only(tied, vmid, { allowed: [true, true, false] });
   assert.deepEqual(solvePlacement(tied), { kind: 'impossible', node: 0, missingBytes: 2, among: [0, 1] });
 });
 
-test('sizes that add up but cannot be packed must be told as impossible once everything was tried', () => {
+test('reports sizes that fit in total but cannot be packed as impossible after an exhaustive search', () => {
   assert.equal(solvePlacement(problem([10, 10, 10], [[6], [6], [6]])).kind, 'impossible');
 });
 
-test('the same problem must give the same plan', () => {
+test('returns the same plan for the same problem', () => {
   const of = generatePlacementProblem(8, 0.75, new SeededRandom(3).stream('guests'));
   assert.deepEqual(solvePlacement(of), solvePlacement(of));
 });
 
-test('nobody can do with less than the bound, and moving without a plan needs more or strands guests', () => {
+test('never beats the lower bound, while unplanned moves cost more or strand guests', () => {
   let worse = 0;
   for (const seed of listSelectedSeeds(40)) {
     const of = generatePlacementProblem(5, 0.65, new SeededRandom(seed).stream('guests'));
@@ -241,7 +242,7 @@ function smallTightCluster(draw: RandomStream): PlacementProblem {
   };
 }
 
-test('a plan must be found wherever trying everything finds one, and nowhere else', () => {
+test('finds a plan exactly when brute force finds one', () => {
   const counts = { planned: 0, impossible: 0 };
   for (const seed of listSelectedSeeds(400)) {
     const of = smallTightCluster(new SeededRandom(seed).stream('small'));
@@ -286,7 +287,7 @@ function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readon
   });
 }
 
-test('no plan may exceed a node, break a rule, send a guest where it may not run, leave one behind, or fail to bring it home', () => {
+test('never overfills a node, breaks a rule, uses a forbidden node, leaves a guest behind or fails to return one', () => {
   const counts = { planned: 0, impossible: 0, 'not-found': 0 };
   for (const seed of listSelectedSeeds(150)) {
     const of = anyCluster(new SeededRandom(seed).stream('any'));
