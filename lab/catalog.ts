@@ -18,12 +18,12 @@ const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(
 export const proofCatalog = {
   machines: {
     usage: 'DEB',
-    summary: 'a backup server at work, a NAS on which a client writes, and another host, after nodes and guests',
+    summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',
     variants: [['trixie'], ['trixie', '--nodes', '1']],
   },
   patching: {
     usage: 'DEB',
-    summary: 'guests with a real Debian in them, patched from inside while proxroll is killed again and again',
+    summary: 'patches real Debian guests while proxroll is killed repeatedly',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
   },
   systems: { usage: 'DEB', summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf", variants: [['trixie']] },
@@ -33,60 +33,60 @@ export const proofCatalog = {
     summary: 'the same run, paused by the previous release and finished by this package',
     variants: [['trixie']],
   },
-  guests: { usage: 'DEB [--record]', summary: 'what becomes of each kind of guest under each policy', variants: bothSuites },
+  guests: { usage: 'DEB [--record]', summary: 'the outcome for each kind of guest under each policy', variants: bothSuites },
   'quick-boot': {
     usage: '[--record]',
-    summary: 'real kernels that are started by kexec as proxroll does it, good and broken ones, in an emulated machine',
+    summary: "boots working and broken kernels with proxroll's kexec commands in an emulated machine",
     variants: bothSuites,
   },
   run: {
     usage: 'DEB [--ssh-user USER] [--figures FILE]',
-    summary: 'one whole run of the nodes, in which proxroll itself is upgraded',
+    summary: 'a complete run over the nodes that also upgrades proxroll itself',
     variants: [...bothSuites, ['trixie', '--ssh-user', 'proxroll'], ['bookworm', '--ssh-user', 'proxroll'], ['trixie', '--nodes', '1']],
   },
   apt: {
     usage: 'DEB [--only NAME,...] [--record]',
-    summary: "what can become of an upgrade, made real with the lab's repository",
+    summary: "the possible outcomes of an upgrade, reproduced with the lab's repository",
     variants: bothSuites,
   },
   trouble: {
     usage: 'DEB [--only NAME,...] [--seed N] [--at-once N]',
-    summary: `runs that meet with trouble: ${faultProofs.map(({ name }) => name).join(', ')}`,
+    summary: `runs with injected faults: ${faultProofs.map(({ name }) => name).join(', ')}`,
     variants: [firstFaultVariant, ...otherFaultVariants],
   },
   page: {
     usage: 'DEB',
-    summary: "a plan approved in the browser, a run paused, resumed and watched there over its own node's reboot",
+    summary: "approves a plan in the browser, then pauses, resumes and watches the run across the local node's reboot",
     variants: [['bookworm']],
   },
   loaders: {
     usage: '[--record]',
-    summary: 'which boot loaders forget an entry for one boot before they start it, in an emulated machine',
+    summary: 'which boot loaders clear a one-time boot entry before booting it, in an emulated machine',
     variants: bothSuites,
   },
   'soft-reboot': {
     usage: 'DEB',
-    summary: 'a new libc6 alone: the nodes restart all programs, and their kernels keep running',
+    summary: 'upgrades only libc6, so the nodes restart userspace and keep their kernels running',
     variants: [['trixie']],
   },
   devices: {
     usage: 'DEB',
-    summary: 'a site of UniFi whose switches carry the links of the hosts',
+    summary: 'updates a UniFi site whose switches carry the network links of the hosts',
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
   },
   certificates: {
     usage: 'DEB',
-    summary: 'certificates signed by a real openssl and served by a real nginx, some of which does not reload',
+    summary: 'certificates signed by a real openssl and served by a real nginx, including a server that fails to reload',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
   },
   exporters: {
     usage: 'DEB',
-    summary: "Debian's own exporter on a node and another machine, asked by a real Prometheus",
+    summary: "Debian's own exporter on a node and another machine, scraped by a real Prometheus",
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
   },
   rehearse: {
     usage: 'DEB',
-    summary: 'what proxroll rehearse says of the booted cluster, and that it changes nothing',
+    summary: 'verifies that proxroll rehearse predicts the run on the booted cluster and changes nothing',
     variants: [['trixie']],
   },
 } as const satisfies Readonly<Record<string, Proof>>;

@@ -160,10 +160,10 @@ export async function verifyAptOutcome(
       `${situation}: proxroll says ${wanted.says.source}`,
       finding === undefined ? [(wanted.said ?? result.log).slice(-1500)] : [],
     ),
-    createVerdict(`${situation}: the end is ${versions.join(', ') || 'as the beginning'}`, wrong),
+    createVerdict(`${situation}: the installed versions are ${versions.join(', ') || 'unchanged'}`, wrong),
     expectsBrokenPackages
-      ? createVerdict(`${situation}: dpkg --audit names what is half done`, audit === '' ? ['it says nothing'] : [])
-      : createVerdict(`${situation}: dpkg is whole`, audit === '' ? [] : [audit]),
+      ? createVerdict(`${situation}: dpkg --audit lists the half-installed packages`, audit === '' ? ['it says nothing'] : [])
+      : createVerdict(`${situation}: dpkg --audit is clean`, audit === '' ? [] : [audit]),
   ];
 }
 

@@ -41,7 +41,7 @@ export async function proveApt(
     try {
       verdicts.push(...(await prove(fixture)));
     } catch (error) {
-      verdicts.push(createVerdict(`${name}: it could be carried out`, [error instanceof Error ? error.message : String(error)]));
+      verdicts.push(createVerdict(`${name}: the proof ran to completion`, [error instanceof Error ? error.message : String(error)]));
     }
     // A situation that failed halfway must not affect the next one.
     await runAsOperator(fixture.cluster, 'proxroll cancel </dev/null; dpkg --configure -a');

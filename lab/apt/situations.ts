@@ -45,25 +45,25 @@ export const aptSituations: readonly AptSituation[] = [
   { name: 'held', title: 'a package that is on hold', judged: ['a package is on hold', 'it is on hold no more'], prove: verifyHeldPackage },
   {
     name: 'phased',
-    title: 'a version that the archive hands out to nobody yet',
+    title: 'a phased update that has not been rolled out yet',
     judged: ['a version that the archive hands out by and by'],
     prove: verifyPhasedUpdate,
   },
   {
     name: 'postinst',
-    title: 'a script that fails',
+    title: 'a failing maintainer script',
     judged: ['the script of a package fails', 'resumed after dpkg was mended as the pause says'],
     prove: verifyFailingPostinst,
   },
   {
     name: 'removal',
-    title: 'a set that removes a package',
+    title: 'an upgrade that removes a package',
     judged: ['a set that removes a package', 'the same, with the package in allow_removals'],
     prove: verifyPackageRemoval,
   },
   {
     name: 'moved',
-    title: 'a repository that moves while the run is paused',
+    title: 'a repository that changes while the run is paused',
     judged: ['a repository moves while the run is paused', 'resumed with moved_packages: go-on'],
     prove: verifyChangedRepository,
   },
@@ -75,20 +75,25 @@ export const aptSituations: readonly AptSituation[] = [
   },
   {
     name: 'locked',
-    title: 'somebody else at work with apt and dpkg',
+    title: 'another process is using apt and dpkg',
     judged: ['somebody else installs packages and refreshes lists'],
     prove: verifyLockedApt,
   },
-  { name: 'killed', title: 'SIGKILL inside a script', judged: ['SIGKILL inside the script of a package'], prove: verifyKilledUpgrade },
+  {
+    name: 'killed',
+    title: 'SIGKILL during a maintainer script',
+    judged: ['SIGKILL inside the script of a package'],
+    prove: verifyKilledUpgrade,
+  },
   {
     name: 'clean-up',
-    title: 'packages that nobody needs any more',
+    title: 'packages that are no longer needed',
     judged: ['packages that nobody needs any more, with clean_up: autoremove'],
     prove: verifyAutoremove,
   },
   {
     name: 'own',
-    title: 'a later version of proxroll, and no reboot that would start it',
+    title: 'an upgrade of proxroll itself without a reboot',
     judged: ['a later version of proxroll itself'],
     prove: verifyOwnUpgrade,
   },
@@ -109,14 +114,17 @@ async function verifyChangedConffile(fixture: AptFixture): Promise<readonly Verd
       versions,
     })),
     createVerdict(
-      "conffile: the administrator's version is kept, and the new one lies beside it",
+      "conffile: the administrator's version is kept, and the new one is saved next to it",
       /# mine[^]*dpkg-dist/.test(kept) ? [] : [kept],
     ),
     createVerdict(
-      'conffile: the log of apt lies with the run, whole',
+      'conffile: the complete apt log is stored with the run',
       /Setting up proxmox-ve/.test(log) && /Setting up pve-manager/.test(log) ? [] : [log.slice(0, 500)],
     ),
-    createVerdict('conffile: the reboot that is due is said and left', /a reboot is due/.test(result.log) ? [] : [result.log.slice(-800)]),
+    createVerdict(
+      'conffile: the pending reboot is reported but not performed',
+      /a reboot is due/.test(result.log) ? [] : [result.log.slice(-800)],
+    ),
   ];
 }
 
@@ -293,7 +301,7 @@ async function verifyLockedApt(fixture: AptFixture): Promise<readonly Verdict[]>
     fixture,
     `echo 25 >${slowFile}; apt-get -q update; systemd-run --quiet --collect --unit=lab-other -- apt-get -q -y install lab-slow`,
   );
-  await pollUntil('somebody else to hold the lock', 60_000, async () =>
+  await pollUntil('another process to hold the lock', 60_000, async () =>
     (await runOnAptNode(fixture, "pgrep -fx 'sleep 25' || true")).trim() === '' ? undefined : true,
   );
   await runOnAptNode(fixture, `systemd-run --quiet --collect --unit=lab-lists -- ${lockListsScript}`);
@@ -306,7 +314,7 @@ async function verifyLockedApt(fixture: AptFixture): Promise<readonly Verdict[]>
       versions: { 'pve-container': version, 'lab-slow': '1.0+round1' },
     })),
     createVerdict(
-      'locked: the refresh waited for lists that were locked',
+      'locked: the refresh waited for the lock on the package lists',
       /refreshing package lists, trying again \(apt on pve1 is locked by/.test(result.log) ? [] : [result.log.slice(-1500)],
     ),
   ];
@@ -330,7 +338,10 @@ async function verifyKilledUpgrade(fixture: AptFixture): Promise<readonly Verdic
       says: /installing updates, trying again/,
       versions: { 'pve-container': version },
     })),
-    createVerdict('killed: dpkg was brought to its end by the run, and its log is kept', /pve-container/.test(repair) ? [] : [repair]),
+    createVerdict(
+      'killed: the run completed the interrupted dpkg operation and kept its log',
+      /pve-container/.test(repair) ? [] : [repair],
+    ),
   ];
 }
 
@@ -350,7 +361,7 @@ async function verifyAutoremove(fixture: AptFixture): Promise<readonly Verdict[]
   const result = await runServiceOnAptNode(fixture);
   await writeAptFixtureConfig(fixture, []);
   return [
-    createVerdict('clean-up: apt would remove the kernel before too', unused.includes(`Remv ${before}`) ? [] : [unused]),
+    createVerdict('clean-up: apt would also remove the previous kernel', unused.includes(`Remv ${before}`) ? [] : [unused]),
     ...(await verifyAptOutcome(fixture, 'packages that nobody needs any more, with clean_up: autoremove', result, {
       phase: 'finished',
       says: /finished removing unused packages.*lab-library/,

@@ -100,23 +100,23 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
     createVerdict(`proxroll was killed twice`, killed === 2 ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict(
-      'a TLS client that trusts the authority is shown a new certificate under each name',
+      'a TLS client that trusts the CA receives a new certificate for each name',
       (await Promise.all(renewed.map((name) => findTrustErrors(cluster, web.address, name)))).flat(),
     ),
-    createVerdict('the server that does not reload has its old certificate back, and that is said', [
+    createVerdict('the old certificate is restored on the server that does not reload, and this is reported', [
       ...(after['deaf.home.arpa'] === before['deaf.home.arpa'] ? [] : ['it shows another one']),
-      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(output) ? [] : ['it is not said']),
+      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(output) ? [] : ['it was not reported']),
       ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
     ]),
     createVerdict(
-      'hosts of Nginx Proxy Manager have kept their certificate by its number',
+      'Nginx Proxy Manager hosts keep their certificate ID',
       manager.simulated.entries.length === 1 ? [] : ['there is another one'],
     ),
     createVerdict(
-      'who may read the key has not changed',
+      "the key's permissions are unchanged",
       splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx/certificates -name privkey.pem ! -perm 640')),
     ),
-    createVerdict('no key lies about, in the state of proxroll or beside those in use', [
+    createVerdict("no stray key is left in proxroll's state or next to the keys in use", [
       ...splitNonEmptyLines(await cluster.ssh.run(getFirstNodeAddress(cluster), findLeftoverKeysScript)),
       ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx -name ".*proxroll*"')),
     ]),
@@ -127,7 +127,7 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
   const afterSecondRun = await readFingerprints();
   verdicts.push(
     createVerdict(
-      'all show the same as before',
+      'all servers present the same certificates as before',
       Object.keys(sites).filter((name) => afterSecondRun[name] !== after[name]),
     ),
   );

@@ -110,28 +110,28 @@ ${named.join('\n')}
   const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl --no-pager --output=cat');
   const verdicts = [
     createVerdict(
-      'a certificate that nobody has accepted is refused, with the command that accepts it',
+      'an untrusted certificate is refused, and the message gives the command to trust it',
       findMissingText(untrustedPlan.stdout.replaceAll(/\s+/g, ' '), /proxroll trust/),
     ),
     ...(isSingleNode
       ? []
       : [
           createVerdict(
-            'the switch that carries both links of corosync is refused, with what would let it go',
+            'the switch that carries both corosync links is refused, and the message says how to allow it',
             findMissingText(sharedSwitchPlan, /core .*cluster would lose quorum/),
           ),
         ]),
-    createVerdict('what opens the devices is in no log', log.includes(devicePassword) ? ['it is in the journal'] : []),
+    createVerdict('no log contains the device credentials', log.includes(devicePassword) ? ['it is in the journal'] : []),
     createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict(
-      'each device has started anew once',
+      'each device restarted once',
       names.flatMap((name) => {
         const times = starts.filter((one) => one === name).length;
         return times === 1 ? [] : [`${name}: ${times} times`];
       }),
     ),
-    createVerdict('leaves went before what they hang on', findRestartsOutOfOrder(starts, site)),
+    createVerdict('downstream devices were updated before their uplinks', findRestartsOutOfOrder(starts, site)),
     createVerdict(
       'the cluster kept its quorum on every node',
       cluster.record.entries.flatMap((one) => (one.type === 'quorum' && !one.quorate && one.atMs > startedMs ? [one.host] : [])),

@@ -107,7 +107,7 @@ prometheus: http://${getMachineAddress('monitor')}:9090
 
   const verdicts = [
     createVerdict(
-      'a port that another program has is named before anything is installed',
+      'a port conflict is reported before anything is installed',
       /node exporter on monitor \S+:9100 is already in use by node on/.test(planned) && untouched.exitCode !== 0 ? [] : [planned],
     ),
     createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
@@ -117,14 +117,14 @@ prometheus: http://${getMachineAddress('monitor')}:9090
       scraped.filter((one) => !seenUp.includes(one)),
     ),
     createVerdict(
-      'the exporter listens where it was told to, and nowhere else',
+      'the exporter listens only on the configured address',
       findMissingText(listens, new RegExp(`^LISTEN.* ${getMachineAddress('nas')}:9100 .*\n?$`)),
     ),
     createVerdict('a second run changes nothing', [
       ...(secondRun.phase === 'finished' ? [] : [`it is ${secondRun.phase}`]),
       ...(before.join() === after.join() ? [] : [`before: ${before.join(' ')}; after: ${after.join(' ')}`]),
     ]),
-    createVerdict('a start before its address is there ends with a service that runs', returned === true ? [] : ['it does not listen']),
+    createVerdict('an exporter that starts before its address exists ends up running', returned === true ? [] : ['it does not listen']),
   ];
   printSection(
     'journalctl -u proxroll',

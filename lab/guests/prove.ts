@@ -52,8 +52,8 @@ export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, rec
   const began = await runServiceToEnd(cluster);
   const facts = world.log.entries.slice(factsBefore).filter(({ isPrinted }) => isPrinted);
   const verdicts: Verdict[] = [
-    createVerdict('no run begins while guests keep their nodes up', began.phase === 'finished' ? ['it finished'] : []),
-    createVerdict('and nothing is touched', [
+    createVerdict('no run starts while guests block their nodes', began.phase === 'finished' ? ['it finished'] : []),
+    createVerdict('the blocked run changes nothing', [
       ...facts.map(({ subject, text }) => `${subject} ${text}`),
       ...(await readPackageChanges(cluster)).slice(changesBefore).map(({ host, name }) => `${name} on ${host}`),
     ]),
@@ -87,7 +87,7 @@ export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, rec
     const one = seen.get(vmid);
     const planned = findPlannedEvacuation(vmid, plan);
     const was = { home: guest.on, kind: guest.kind ?? 'qemu', status: guest.status ?? 'running' } as const;
-    verdicts.push(createVerdict(`${title}: what became of it is what the plan said`, listDeviationsFromPlan(one, planned, was, sinceS)));
+    verdicts.push(createVerdict(`${title}: the outcome matches the plan`, listDeviationsFromPlan(one, planned, was, sinceS)));
     rows.push({
       guest: title,
       refused: refusals.get(vmid) ?? '',
@@ -144,8 +144,8 @@ async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<numbe
 
 function verifyGuestBlocker({ title, refused: expected }: LabGuestKind, blocker: string): Verdict {
   const held = expected === undefined ? blocker === '' : expected.test(blocker);
-  const obligation = expected === undefined ? 'nothing is said against it' : `it keeps its node up: ${expected.source}`;
-  return createVerdict(`${title}: ${obligation}`, held ? [] : [blocker === '' ? 'nothing was said' : blocker]);
+  const obligation = expected === undefined ? 'it does not block its node' : `it blocks its node: ${expected.source}`;
+  return createVerdict(`${title}: ${obligation}`, held ? [] : [blocker === '' ? 'no blocker was reported' : blocker]);
 }
 
 function findPlannedEvacuation(vmid: number, plan: Plan): PlannedEvacuation {
@@ -165,5 +165,5 @@ async function verifyHaStatesRestored(cluster: LabCluster): Promise<Verdict> {
     const now = resources.find(({ sid }) => sid === `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`)?.state;
     return now === guest.ha.state ? [] : [`${title}: ${now ?? 'gone'}`];
   });
-  return createVerdict('every service of the HA manager is asked for as before', wrong);
+  return createVerdict('every HA service has the same requested state as before', wrong);
 }

@@ -117,14 +117,14 @@ machines:
   const { entries: facts } = world.log;
   const backupStarted = waitForJournalEvent(
     ownNode,
-    'a look at the backup server',
+    'the inspection of the backup server',
     20 * 60_000,
     matchStepStarted(`machines/${backup.title}/look`),
   ).then(() => {
     startClientWork(world, inside, [{ task: 'backup', of: 'tank:vm/120', forMs: backupMs }]);
     return Date.now() + backupMs;
   });
-  const written = waitForJournalEvent(ownNode, 'a look at the NAS', 30 * 60_000, matchStepStarted('machines/nas/look')).then(() =>
+  const written = waitForJournalEvent(ownNode, 'the inspection of the NAS', 30 * 60_000, matchStepStarted('machines/nas/look')).then(() =>
     hosts.on('media', buildSlowWriteScript(writesForS), (writesForS + 60) * 1000),
   );
   const startedMs = Date.now();
@@ -139,33 +139,33 @@ machines:
   await runAsOperator(cluster, 'proxroll status; proxroll loans; proxroll report');
   const verdicts = [
     createVerdict(
-      'a host whose key nobody has accepted is refused, with the command that accepts it',
+      'a host with an untrusted key is refused, and the message gives the command to trust it',
       findMissingText(untrustedPlan.stdout, /proxroll\s+trust/),
     ),
     // With a single node, the configuration allows guests to be shut down.
     isSingleNode
       ? createVerdict(
-          'a guest with its disk on the NAS is shut down for it',
+          'a guest with its disk on the NAS is shut down while the NAS restarts',
           findMissingText(refused, /nas .*stopped during the update: vm 140 \(shop\)/),
         )
       : createVerdict(
-          'a NAS with the disk of a guest is refused, and the guest named',
+          "a NAS that holds a guest's disk is refused, and the message names the guest",
           findMissingText(refused, /nas .*stores the disks of vm 140 \(shop\)/),
         ),
     createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict('nodes come first, then guests, then the other machines', findStagesOutOfOrder(entries)),
     createVerdict(
-      'nobody was cut off at the backup server',
+      'no client of the backup server was interrupted',
       facts.flatMap(({ event }) => (event.type === 'cut-off' ? [event.what] : [])),
     ),
     createVerdict(
-      'the backup server was left alone until its backup was over',
+      'the backup server was left alone until its backup finished',
       findStepStartMs(entries, `machines/${backup.title}/upgrade`) >= backedUpMs ? [] : ['it was begun before'],
     ),
-    createVerdict('what the client wrote on the NAS is whole', /^whole$/m.test(client) ? [] : [client]),
+    createVerdict('the data that the client wrote to the NAS is intact', /^whole$/m.test(client) ? [] : [client]),
     createVerdict(
-      'datastores are as they were',
+      'the datastores are unchanged',
       JSON.stringify([...inside.serving.stores.values()]) === '["","type=read-only,message=disk is away"]'
         ? []
         : [...inside.serving.stores.values()],
@@ -184,8 +184,8 @@ machines:
   verdicts.push(
     createVerdict('nothing is left to do', findMissingText(idle.stdout, /Nothing to do/)),
     createVerdict(
-      'nobody was restarted again',
-      JSON.stringify({ ...hosts.boots, pbs: pbs.boots }) === JSON.stringify(before) ? [] : ['somebody was'],
+      'no machine was restarted again',
+      JSON.stringify({ ...hosts.boots, pbs: pbs.boots }) === JSON.stringify(before) ? [] : ['a boot count changed'],
     ),
   );
   printSection(
@@ -229,7 +229,7 @@ async function verifyMachinesPatched(hosts: StandaloneHosts, pbs: BootedGuestSys
   const boots = { ...hosts.boots, pbs: pbs.boots };
   return Object.entries(found).flatMap(([name, text]) => [
     createVerdict(
-      `${name} has all that is new, and serves`,
+      `${name} is fully upgraded and serving`,
       text.split('\n').filter((line) => line !== ''),
     ),
     createVerdict(

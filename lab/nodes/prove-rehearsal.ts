@@ -60,13 +60,13 @@ export async function verifyRehearsals(cluster: LabCluster, world: World): Promi
   return {
     order,
     verdicts: [
-      createVerdict('a rehearsal says that a run would finish, with a turn for each node and the own one last', [
+      createVerdict('a rehearsal predicts a finished run that covers every node, with the local node last', [
         ...(plain.exitCode === 0 && report.end.kind === 'finished' ? [] : [`exit code ${plain.exitCode}, ${report.end.kind}`]),
         ...names.filter((name) => !order.includes(name)).map((name) => `no turn for ${name}`),
         ...(order.at(-1) === names[0] ? [] : [`the last one is ${order.at(-1) ?? 'nobody'}`]),
       ]),
       createVerdict(
-        'it tells votes and memory that are left while each node is away',
+        'it reports the remaining votes and memory while each node is down',
         names.filter((name) => !report.margins.some((one) => one.node === name && one.votes !== undefined && one.memory !== undefined)),
       ),
       createVerdict(
@@ -74,7 +74,7 @@ export async function verifyRehearsals(cluster: LabCluster, world: World): Promi
         failing.exitCode === 4 && failing.stdout.includes('[reboot.deadline]') ? [] : [`exit code ${failing.exitCode}`],
       ),
       createVerdict(
-        'saved as a file it is replayed by anybody, line for line',
+        'an unprivileged user can replay the saved scenario with identical output',
         replayed.exitCode === 4 && extractTranscript(replayed.stdout) === extractTranscript(failing.stdout)
           ? []
           : [`exit code ${replayed.exitCode}`],
@@ -92,7 +92,7 @@ export async function verifyRehearsals(cluster: LabCluster, world: World): Promi
 export function verifyRehearsedOrder(order: readonly string[], { changes }: RunEvidence): Verdict {
   const went = [...new Set(changes.map(({ host }) => host))];
   return createVerdict(
-    'the nodes went in the order that the rehearsal told',
+    'the nodes were patched in the order that the rehearsal predicted',
     went.join() === order.join() ? [] : [`${went.join()}, not ${order.join()}`],
   );
 }
@@ -133,6 +133,6 @@ async function captureHostState(cluster: LabCluster, world: World): Promise<read
     ...onHosts.flat(),
     `packages changed: ${(await readPackageChanges(cluster)).length}`,
     `boots: ${cluster.nodes.map(({ name }) => cluster.record.boots(name).length).join(' ')}`,
-    `told by the cluster: ${world.log.entries.filter(({ isPrinted }) => isPrinted).length}`,
+    `cluster log entries: ${world.log.entries.filter(({ isPrinted }) => isPrinted).length}`,
   ];
 }

@@ -47,16 +47,16 @@ export async function proveSoftReboot(labRun: LabRun, plan: NodeProofOptions): P
   const wrong = async (script: string, right: string) => (await each(script)).filter((line) => !line.endsWith(`: ${right}`));
   const verdicts = [
     createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
-    createVerdict('every node has the later libc6', await wrong("dpkg-query -W -f='${Version}' libc6", version)),
-    createVerdict('no program uses the old one', await wrong("grep -ls 'libc.so.6 (deleted)' /proc/[0-9]*/maps | wc -l", '0')),
+    createVerdict('every node has the newer libc6', await wrong("dpkg-query -W -f='${Version}' libc6", version)),
+    createVerdict('no process uses the old libc6', await wrong("grep -ls 'libc.so.6 (deleted)' /proc/[0-9]*/maps | wc -l", '0')),
     createVerdict(
-      'every node did one soft reboot, and no boot',
+      'every node did one soft reboot and no full reboot',
       [...evidence.boots].flatMap(([host, [first = '', ...later]]) =>
         later.length === 1 && later[0] === `${first}+1` ? [] : [`${host}: ${[first, ...later].join(' ')}`],
       ),
     ),
     ...verifyGuestsRunOnOriginalNodes(evidence),
-    createVerdict('no two nodes were away at the same time', findOverlappingTurns({ ...evidence, changes: [] })),
+    createVerdict('no two nodes were down at the same time', findOverlappingTurns({ ...evidence, changes: [] })),
     createVerdict('quorum was never lost', findQuorumLosses(evidence)),
     ...(await verifyTemporaryChangesReverted(cluster)),
     ...(phase === 'finished' ? await verifySecondRunIsIdle(cluster, world, evidence) : []),

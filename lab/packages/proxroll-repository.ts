@@ -78,7 +78,7 @@ export async function verifyProxrollUpgradedItself(
   const wanted = enabled ? 'enabled' : 'disabled';
   return [
     createVerdict('the run has upgraded proxroll from its own repository', installed === version ? [] : [installed]),
-    createVerdict('the new version has carried the run to its end', resumedByVersions.at(-1) === version ? [] : resumedByVersions),
+    createVerdict('the new version finished the run', resumedByVersions.at(-1) === version ? [] : resumedByVersions),
     createVerdict(`the weekly timer is still ${wanted}`, timer.trim() === wanted ? [] : [timer.trim()]),
   ];
 }

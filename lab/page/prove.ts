@@ -73,7 +73,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const findMismatch = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
     createVerdict(
-      'what faces the network reads runs and plans alone, and writes nothing',
+      'the network-facing service can only read runs and plans, and cannot write',
       findMismatch(sandboxAccess, /^reads runs; 9 refused; 0 open$/),
     ),
     createVerdict(
@@ -85,18 +85,18 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
       ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),
     ]),
     createVerdict('a plan was approved on the page', findMismatch(approved, /The plan is approved/)),
-    createVerdict('the timer carried it out', findMismatch(log, /began on pve1 .* by the timer/)),
+    createVerdict('the timer ran the approved plan', findMismatch(log, /began on pve1 .* by the timer/)),
     ...(nodes === 1
       ? []
       : [
-          createVerdict('the run was paused and resumed on the page, by name', [
+          createVerdict('the run was paused and resumed on the page, and the user was recorded', [
             ...findMismatch(resumed, /^The run continues/),
             ...findMismatch(log, /resumed by anna@pam/),
           ]),
         ]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    createVerdict('the page came back by itself after the reboot of its node, and shows the end', findMismatch(last, /finished|patched/)),
-    createVerdict('turned off, it leaves nothing open', left === 'inactive' ? [] : [left]),
+    createVerdict('the page reconnected after its node rebooted, and shows the result', findMismatch(last, /finished|patched/)),
+    createVerdict('turning the page off leaves nothing listening', left === 'inactive' ? [] : [left]),
   ];
   printSection(
     'figures',

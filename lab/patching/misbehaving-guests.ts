@@ -78,7 +78,7 @@ export async function installMisbehavingPrograms({ host }: BootedGuestSystem, { 
 export async function verifyMisbehavingGuestsListed(cluster: LabCluster): Promise<Verdict> {
   const { exitCode, stdout } = await captureAsOperator(cluster, 'proxroll guests');
   const missing = Object.values(misbehavingGuests).filter(({ spec }) => !stdout.includes(spec.name ?? ''));
-  return createVerdict('guests that answer with nonsense are listed with all others, in a few plain lines', [
+  return createVerdict('guests that return garbage are listed with the others, in a few lines of plain text', [
     ...(exitCode === 0 ? [] : [`exit code ${exitCode}`]),
     ...(stdout.length < 20_000 ? [] : [`${stdout.length} characters`]),
     ...(isPlainText(stdout) ? [] : ['with control characters']),
@@ -119,11 +119,11 @@ export async function verifyMisbehaviorContained(cluster: LabCluster, memoryMib:
   return {
     figures: `the service had ${Math.round(memoryMib)} MiB at most, its journal has ${run} KiB, all that it keeps ${kept} KiB, the node's log ${logged} KiB`,
     verdicts: [
-      createVerdict('nothing that nonsense names was run on a node, and nobody is left who listens to it', left.flat()),
-      createVerdict('the service stays small beside it', memoryMib > 0 && memoryMib < 200 ? [] : [`${Math.round(memoryMib)} MiB`]),
-      createVerdict('so does all that it keeps', kept < 3_000 ? [] : [`${kept} KiB`]),
-      createVerdict("so does its node's log", logged < 10_000 ? [] : [`${logged} KiB`]),
-      createVerdict('and that is plain text', isPlainText(log) ? [] : ['it has control characters']),
+      createVerdict('no command from the garbage output ran on a node, and no process is still reading it', left.flat()),
+      createVerdict("the service's memory use stays small", memoryMib > 0 && memoryMib < 200 ? [] : [`${Math.round(memoryMib)} MiB`]),
+      createVerdict('the stored state stays small', kept < 3_000 ? [] : [`${kept} KiB`]),
+      createVerdict("the node's log stays small", logged < 10_000 ? [] : [`${logged} KiB`]),
+      createVerdict("the node's log is plain text", isPlainText(log) ? [] : ['it has control characters']),
     ],
   };
 }

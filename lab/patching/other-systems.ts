@@ -70,15 +70,15 @@ export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): P
   const verdicts = [
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict(
-      'its agent is the new one',
+      'the guest agent was upgraded',
       (await runInVm("dpkg-query -W -f='${Version}' qemu-guest-agent")) === version ? [] : [before],
     ),
     createVerdict(
-      'its packages are whole',
+      "the guest's packages are fully installed",
       (await runInVm('dpkg --audit; apt-get -s dist-upgrade | grep ^Inst')).split('\n').filter((line) => line !== ''),
     ),
     createVerdict(
-      'dnf has installed what its repository has',
+      'dnf installed the updates from its repository',
       (await cluster.ssh.run(fedora.address, 'rpm -q glibc tiny-tool')).trim() === upgradedRpmPackages.join('\n') ? [] : ['it has not'],
     ),
     createVerdict(

@@ -89,17 +89,22 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
   const subjects = (await readFile(join(ownNode, mailFile), 'utf8')).match(/^Subject: .*(\n[ \t].*)*/gm)?.join('; ') ?? 'no mail';
   const verdicts = [
     createVerdict(
-      'the service for metrics gets into every guest',
+      'the metrics service can reach every guest',
       selectedCases.flatMap(([, { spec }]) =>
         new RegExp(`^proxroll_machine_packages_pending\\{.*${spec.name}.*\\} [1-9]`, 'm').test(metrics) ? [] : [spec.name ?? ''],
       ),
     ),
     createVerdict(`proxroll was killed ${killCount} times`, killed === killCount ? [] : [`${killed} times; the run was over before`]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    createVerdict('the exit code says that not all is done', status.exitCode === 6 ? [] : [`exit code ${status.exitCode}`]),
+    createVerdict('the exit code reports that work remains', status.exitCode === 6 ? [] : [`exit code ${status.exitCode}`]),
     ...(isSingleNode
       ? []
-      : [createVerdict('roams moved to pve1 while it was patched', world.guest(160).node === 'pve1' ? [] : [world.guest(160).node])]),
+      : [
+          createVerdict(
+            'the guest "roams" moved to pve1 while it was patched',
+            world.guest(160).node === 'pve1' ? [] : [world.guest(160).node],
+          ),
+        ]),
     createVerdict(
       'no snapshot is left',
       world.guests.all.flatMap(({ name, snapshots }) => snapshots.map((snapshot) => `${name}: ${snapshot}`)),
@@ -117,7 +122,7 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
   for (const [vmid, { first: outcome, told: words }] of selectedCases) {
     verdicts.push(...(await verifyGuest(getSystem(vmid), outcome, runInGuest)));
     if (words !== undefined)
-      verdicts.push(createVerdict(`${getSystem(vmid).guest.name} is named with its trouble`, words.test(output) ? [] : [words.source]));
+      verdicts.push(createVerdict(`${getSystem(vmid).guest.name} is reported with its problem`, words.test(output) ? [] : [words.source]));
   }
 
   printHeading('the troubles are over, and the next run takes those that were left');

@@ -13,12 +13,12 @@ export async function verifyGuest(
   const pending = release === 'v2' ? 'apt-get -s dist-upgrade | grep ^Inst || true' : 'true';
   const left = await runInGuest(system, `dpkg --audit; ${pending}`);
   const served = await runInGuest(system, `curl --silent --max-time 10 http://127.0.0.1:${shopPort}/ || true`);
-  const what = release === 'v2' ? 'all that is new' : 'what it had before';
+  const what = release === 'v2' ? 'all new packages' : 'its previous packages';
   return [
-    createVerdict(`${name} is whole, with ${what}, and serves with it`, [
+    createVerdict(`${name} is intact and serving, with ${what}`, [
       ...left.split('\n').filter((line) => line !== ''),
       ...(served === `shop ${getShopVersion(release)}\n` ? [] : [`it serves ${served}`]),
     ]),
-    createVerdict(`${name} was switched on as often as it must be: ${boots}`, system.boots === boots ? [] : [`${system.boots} times`]),
+    createVerdict(`${name} booted the expected number of times: ${boots}`, system.boots === boots ? [] : [`${system.boots} times`]),
   ];
 }

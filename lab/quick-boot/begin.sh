@@ -1,6 +1,6 @@
 #!/bin/sh
-# What the emulated node does at each boot: it says how it was started, then takes the next of its files: what systemctl does afterwards, and
-# a command, one word a line.
+# Runs at each boot of the emulated node. It reports how it was booted, then runs the next task file. The file's first line is the systemctl
+# action to take afterwards, and the other lines are a command with one argument per line.
 say() { echo "LAB: $*" >/dev/ttyS0; }
 
 case $(cat /proc/cmdline) in BOOT_IMAGE=*) ;; *) say "command line $(cat /proc/cmdline)" ;; esac

@@ -11,7 +11,7 @@ const included = ['systemd-sysv', 'dbus', 'libpam-systemd', 'udev', 'initramfs-t
 const mib = 1024 * 1024;
 const rootBytes = 640 * mib;
 export const uuid = '6a1f0c52-6d5b-4c5e-9a3e-0f4c1d2b3a49';
-/** What systemd wants at every boot. Nothing here needs it, and under emulation a boot would spend most of its time on it. */
+/** systemd starts these units at every boot. The proof does not need them, and under emulation they would take most of the boot time. */
 const usual = ['sysinit', 'sockets', 'timers'].map((target) => `${target}.target.wants`);
 
 export interface NodeDisk {
@@ -52,7 +52,7 @@ async function make(suite: Suite, folder: string): Promise<void> {
   await run(['systemctl', `--root=${root}`, 'enable', 'lab.service']);
   for (const units of ['usr/lib/systemd/system', 'etc/systemd/system'])
     for (const name of usual) await rm(join(root, units, name), { recursive: true, force: true });
-  // What the initramfs has loaded is all that is needed.
+  // The modules that the initramfs loads are sufficient.
   await rm(join(root, 'usr/lib/modules'), { recursive: true });
   await run(['mke2fs', '-q', '-t', 'ext4', '-U', uuid, '-d', root, join(building, 'root.img'), `${rootBytes / 1024}`]);
   await Promise.all([root, early].map((path) => rm(path, { recursive: true })));
@@ -64,7 +64,7 @@ async function written(folder: string, path: string, text: string): Promise<void
   await writeFile(join(folder, path), text);
 }
 
-/** As `update-grub` writes it, as far as it is about what boots. The entries differ, so that a kernel can tell whose line it got. */
+/** Mirrors the boot entries that `update-grub` writes. Their command lines differ, so that a kernel reveals which entry booted it. */
 function grubMenu(kernels: readonly [before: string, fresh: string]): string {
   const entry = (kernel: string, at: number) => `menuentry 'Debian GNU/Linux, with Linux ${kernel}' {
 	search --no-floppy --fs-uuid --set=root ${uuid}

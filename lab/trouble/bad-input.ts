@@ -33,7 +33,7 @@ export async function proveBadInput(plan: FaultProofOptions): Promise<readonly V
     ...(await verifyUnknownHostKey(fixture)),
     ...(await verifyStoppedSshd(fixture)),
     ...(await verifyHold(fixture)),
-    createVerdict('nothing was touched by all of that', await listSideEffects(fixture)),
+    createVerdict('none of the bad input changed anything', await listSideEffects(fixture)),
   ];
   const startedMs = Date.now();
   await writeFile(join(fixture.cluster.node('pve3').host.root, failingPackagesFile), `${failingPackage}\n`);
@@ -55,7 +55,7 @@ async function verifyInvalidConfig(fixture: ClusterFixture): Promise<readonly Ve
   return [
     createVerdict('wrong configuration: config check ends with exit code 2', findWrongExitCode(checked, 2)),
     createVerdict(
-      'wrong configuration: every problem at once, with file and line',
+      'wrong configuration: all problems are reported at once, with file and line',
       [1, 2, 4].filter((line) => !text.includes(`/etc/proxroll/config.yaml:${line}`)).map((line) => `line ${line} is not named`),
     ),
     createVerdict('wrong configuration: the service ends with exit code 2', status === '2' ? [] : [status]),
@@ -83,9 +83,9 @@ for each in ${files}; do cp $each /root/$(basename $each).good; sed -i "/^\\(pve
   const checked = await captureAsOperator(cluster, 'proxroll check');
   await runOnOwnNode(fixture, `for each in ${files}; do cp /root/$(basename $each).good $each; done`);
   return [
-    createVerdict('strange host key: check ends with exit code 3', findWrongExitCode(checked, 3)),
+    createVerdict('unknown host key: check ends with exit code 3', findWrongExitCode(checked, 3)),
     createVerdict(
-      'strange host key: the node is named, and that it is its key',
+      'unknown host key: the message names the node and its key as the cause',
       findMissingOutput(checked, /pve3 presents an SSH host key that the cluster does not know/),
     ),
   ];

@@ -42,7 +42,7 @@ export async function proveCutLinks(plan: FaultProofOptions): Promise<readonly V
   const ending = await resumeUntilFinished(fixture, skipRepair);
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    createVerdict('no node was rebooted while the link of another was cut', findRebootsDuringOutages(fixture, cuts)),
+    createVerdict("no node was rebooted while another node's link was down", findRebootsDuringOutages(fixture, cuts)),
     ...(await verifyFinalState(fixture, evidence, ending, { cuts: cuts.map((cut) => ({ ...cut, toMs: cut.toMs + 10_000 })) })),
   ];
 }

@@ -46,30 +46,30 @@ export async function verifyFinalState(
   return [
     createVerdict('the run ended as finished', ending.phase === 'finished' ? [] : [`it is ${ending.phase}`]),
     createVerdict(
-      'every pause on the way stated its reason and what to do',
+      'every pause stated its reason and what to do',
       ending.pauses.filter(({ code, next }) => !isPauseCode(code) || next === '').map(({ code, what }) => `${code}: ${what}`),
     ),
     createVerdict('every package of the new release is on every node to be patched', findWrongVersions(patchedEvidence)),
     createVerdict(
-      'dpkg is whole on every node',
+      'dpkg --audit is clean on every node',
       [...evidence.audit].filter(([, text]) => text.trim() !== '').map(([host, text]) => `${host}: ${text}`),
     ),
     createVerdict('every node to be patched was rebooted exactly once', findWrongRebootCounts(cluster, patched)),
-    createVerdict('no boot id changed for another cause than that reboot or the lab', findUnexpectedBoots(cluster, evidence)),
+    createVerdict('boot IDs changed only through that reboot or an injected fault', findUnexpectedBoots(cluster, evidence)),
     createVerdict('every patched node runs the new kernel', findWrongKernels(patchedEvidence)),
     ...verifyGuestsRunOnOriginalNodes(evidence),
     createVerdict(
       faults.unplugged === undefined ? 'no VM was interrupted' : `no VM was interrupted but those that lost power with ${faults.unplugged}`,
       findInterruptedVms(fixture, faults.unplugged),
     ),
-    createVerdict('no node was patched while another was away', findUpgradesDuringAbsence(evidence)),
-    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(patchedEvidence)),
+    createVerdict('no node was patched while another was down', findUpgradesDuringAbsence(evidence)),
+    createVerdict('no two nodes were being patched or down at the same time', findOverlappingTurns(patchedEvidence)),
     createVerdict(
-      'the node that carries proxroll was patched last',
+      'the node that runs proxroll was patched last',
       patched.includes(evidence.hosts[0] ?? '') ? findOwnNodeNotPatchedLast(evidence) : [],
     ),
     createVerdict(
-      'quorum was never lost but on a node cut off by the lab',
+      'quorum was lost only on a node that the lab isolated',
       findQuorumLosses({ ...evidence, away: toAbsences(absencesAndOutages) }),
     ),
     ...(await verifyTemporaryChangesReverted(cluster)),
@@ -101,7 +101,7 @@ export async function verifyNoTemporaryChanges(cluster: LabCluster): Promise<Ver
 
 export async function verifyJournalsIntact(cluster: LabCluster): Promise<Verdict> {
   const { exitCode, stdout, stderr } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll history verify');
-  return createVerdict('proxroll history verify: every journal is whole', exitCode === 0 ? [] : [`${stdout}${stderr}`.trim()]);
+  return createVerdict('proxroll history verify: every journal is intact', exitCode === 0 ? [] : [`${stdout}${stderr}`.trim()]);
 }
 
 /** Counts only orderly reboots, and not power cuts. */

@@ -43,7 +43,7 @@ export async function proveFullDisk(plan: FaultProofOptions): Promise<readonly V
   return [
     ...verdictsWhileStopped,
     createVerdict(
-      'after space was made the journal goes on behind the same lines',
+      'after space is freed, the journal continues with its earlier entries intact',
       kept.exitCode === 0 ? [] : [`${kept.stdout}${kept.stderr}`],
     ),
     ...(await verifyFinalState(fixture, evidence, ending, { patched: ['pve2', 'pve3'] })),
@@ -72,10 +72,10 @@ async function verifyStartOnFullDisk(fixture: ClusterFixture): Promise<readonly 
     createVerdict('with a full disk a start is refused with exit code 4', output.exitCode === '4' ? [] : [`exit code ${output.exitCode}`]),
     createVerdict('it says that the disk is full and what to do', findMissingDiskAdvice(output.log)),
     createVerdict(
-      'after the refusal proxroll status, history verify and loans still answer',
+      'after the refusal, proxroll status, history verify and loans still work',
       status.exitCode === 0 ? [] : [`${status.stdout}${status.stderr}`],
     ),
-    createVerdict('with space again the next start works', later.exitCode === '0' ? [] : [later.log]),
+    createVerdict('the next start succeeds after space is freed', later.exitCode === '0' ? [] : [later.log]),
     createVerdict('nothing was touched and no lock was left', [
       ...changed,
       ...happened,
@@ -94,12 +94,9 @@ async function verifyStopOnFullDisk(fixture: ClusterFixture): Promise<readonly V
   const whole = await verifyJournalsIntact(cluster);
   return [
     createVerdict('the run stops with exit code 4 when the disk is full', output.exitCode === '4' ? [] : [`exit code ${output.exitCode}`]),
-    createVerdict('it says that the disk is full and what to do, in mid-run too', findMissingDiskAdvice(output.log)),
-    createVerdict(
-      'proxroll status and proxroll loans still answer',
-      /pve2/.test(status.stdout) ? [] : [`${status.stdout}${status.stderr}`],
-    ),
-    createVerdict('nothing happened that the journal does not announce', findUnjournaledActions(fixture, begun.split('\n'))),
+    createVerdict('it also reports a full disk and what to do in the middle of a run', findMissingDiskAdvice(output.log)),
+    createVerdict('proxroll status and proxroll loans still work', /pve2/.test(status.stdout) ? [] : [`${status.stdout}${status.stderr}`]),
+    createVerdict('every change was recorded in the journal first', findUnjournaledActions(fixture, begun.split('\n'))),
     createVerdict('the other node was not touched', [
       ...(await readPackageChanges(cluster)).flatMap(({ host, name }) => (host === 'pve3' ? [name] : [])),
       ...world.guests.all.flatMap(({ home, node, title }) => (home === 'pve3' && node !== home ? [`${title} is on ${node}`] : [])),

@@ -36,28 +36,33 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   stayOffAfterReboot(carrier);
   const timers = await Promise.all(peers.map((peer) => captureAsOperator(cluster, "systemctl list-timers --no-pager 'proxroll-*'", peer)));
   await pollUntil('pve1 dark', 60_000, () => Promise.resolve(carrier.host.isOn ? undefined : true));
-  const darkMs = Date.now();
+  const poweredOffMs = Date.now();
   logWithElapsedTime(fixture, 'pve1 went down for its reboot, and its plug is pulled');
   const wasInMaintenance = world.ha.node('pve1').requested;
   await captureAsOperator(cluster, 'ha-manager status', 'pve2');
 
   const alerts = await pollUntil('both peers to speak up', guardMs + 120_000, () => readPeerAlerts(fixture), 1_000);
-  logWithElapsedTime(fixture, `both peers have spoken, ${Math.round((alerts.atMs - darkMs) / 1000)} s after pve1 went dark`);
+  logWithElapsedTime(fixture, `both peers have spoken, ${Math.round((alerts.atMs - poweredOffMs) / 1000)} s after pve1 went dark`);
   for (const peer of peers)
     await captureAsOperator(
       cluster,
       'journalctl --identifier=proxroll --no-pager --output=short; journalctl --unit="proxroll-guard-*" --no-pager --output=cat',
       peer,
     );
-  const cleared = await pollUntil('HA to be told', 60_000, () => Promise.resolve(world.ha.node('pve1').requested ? undefined : true)).then(
+  const cleared = await pollUntil('HA maintenance to be disabled', 60_000, () =>
+    Promise.resolve(world.ha.node('pve1').requested ? undefined : true),
+  ).then(
     () => true,
     () => false,
   );
   await captureAsOperator(cluster, 'ha-manager status', 'pve2');
-  await pollUntil('both peers to tell the receivers', 60_000, () =>
+  await pollUntil('both peers to notify the receivers', 60_000, () =>
     Promise.resolve(receivers.arrived.filter(({ title }) => title.includes('is not back')).length >= 6 ? true : undefined),
   ).catch(() => undefined);
-  logWithElapsedTime(fixture, `receivers were told: ${receivers.arrived.map(({ receiver, title }) => `${receiver}: ${title}`).join('; ')}`);
+  logWithElapsedTime(
+    fixture,
+    `notifications received: ${receivers.arrived.map(({ receiver, title }) => `${receiver}: ${title}`).join('; ')}`,
+  );
   const quorate = peers.filter((peer) => cluster.record.quorumOn(peer)?.quorate === true);
 
   // Later reboots take only the normal firmware delay.
@@ -78,17 +83,17 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
     ...messages,
     ...(await verifyNoSecretLeaked(cluster, receivers.secrets, processes)),
     createVerdict(
-      'both peers had a timer before the node went',
+      'both peers had a guard timer before the node went down',
       timers.flatMap(({ stdout }, position) => (stdout.includes('proxroll-guard-') ? [] : [`${peers[position] ?? ''}: ${stdout}`])),
     ),
-    createVerdict('HA maintenance was on when it went', wasInMaintenance ? [] : ['it was not']),
-    createVerdict('each peer told its own journal, naming the node and the run', alerts.wrong),
+    createVerdict('HA maintenance was on when the node went down', wasInMaintenance ? [] : ['it was not']),
+    createVerdict('each peer logged an alert that names the node and the run', alerts.wrong),
     createVerdict(
-      'they did not speak before the deadlines were over',
-      alerts.atMs - darkMs < guardMs - 15_000 ? [`after ${alerts.atMs - darkMs} ms`] : [],
+      'the peers did not alert before the deadlines expired',
+      alerts.atMs - poweredOffMs < guardMs - 15_000 ? [`after ${alerts.atMs - poweredOffMs} ms`] : [],
     ),
     createVerdict(
-      'HA maintenance of the node was taken off by its peers',
+      "the peers disabled the node's HA maintenance",
       cleared && listPeersThatEndedMaintenance(fixture).length > 0
         ? []
         : [`asked by: ${listPeersThatEndedMaintenance(fixture).join(', ')}`],

@@ -71,7 +71,7 @@ export async function proveKills(plan: FaultProofOptions): Promise<readonly Verd
   );
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    createVerdict('systemd ended a proxroll that stood still, and the run went on by itself', watchdogProblems),
+    createVerdict('systemd killed a hung proxroll, and the run resumed automatically', watchdogProblems),
     createVerdict(
       `proxroll was killed ${killCount} times`,
       done.length === killCount ? [] : [`${done.length} times; the run was over before`],
@@ -104,7 +104,7 @@ async function verifyWatchdogRecovery(fixture: ClusterFixture): Promise<readonly
     cluster,
     'journalctl -u proxroll -u proxroll-resume --no-pager --output=cat | grep -iE "watchdog|interrupted"',
   );
-  return [...(stdout.split('Watchdog timeout').length === 2 ? [] : [stdout]), ...(resumed ? [] : ['nobody took the run up'])];
+  return [...(stdout.split('Watchdog timeout').length === 2 ? [] : [stdout]), ...(resumed ? [] : ['the run was not resumed'])];
 }
 
 async function countFinishedSteps({ carrier }: ClusterFixture): Promise<number> {

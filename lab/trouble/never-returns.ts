@@ -43,8 +43,8 @@ export async function proveNeverReturns(plan: FaultProofOptions): Promise<readon
       others.filter((name) => cluster.record.quorumOn(name)?.quorate !== true),
     ),
     createVerdict('no other node was touched', await listChangesOnOtherNodes(fixture)),
-    createVerdict('every VM runs, away from the lost node', findStrandedGuests(fixture)),
-    createVerdict('proxroll loans names what is borrowed, and how to give it back', await findUnlistedTemporaryChanges(fixture)),
+    createVerdict('every VM is running on a node other than the lost one', findStrandedGuests(fixture)),
+    createVerdict('proxroll loans lists the temporary changes and how to revert them', await findUnlistedTemporaryChanges(fixture)),
   ];
   setRebootDelay(lost, 2_000);
   restoreNodePower(lost);

@@ -45,11 +45,11 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
   const paused = await readProxrollStatus(cluster);
   const away = world.guests.all.filter(({ vmid, node }) => homes.get(vmid) !== node).map(({ title }) => title);
   const between = [
-    createVerdict('pause --after-node: the first node is finished, and no other one is begun', [
+    createVerdict('pause --after-node: the first node is finished, and no other node is started', [
       ...(paused.phase === 'paused' && paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
       ...(paused.nodes.map(({ status }) => status).join(' ') === 'done waiting waiting' ? [] : [JSON.stringify(paused.nodes)]),
     ]),
-    createVerdict('pause --after-node: no guest is away from home', away),
+    createVerdict('pause --after-node: every guest is on its original node', away),
     ...(await verifyTemporaryChangesReverted(cluster)),
     await verifyNoTemporaryChanges(cluster),
   ];
@@ -71,7 +71,10 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
       whole.startsWith(begun) && whole.trimEnd().length > begun.length ? [] : [`first: ${begun}`, `then: ${whole}`],
     ),
     ...between,
-    createVerdict('outside of its windows the run waits', closed.paused?.code === 'window.closed' ? [] : [JSON.stringify(closed.paused)]),
+    createVerdict(
+      'the run waits outside its maintenance windows',
+      closed.paused?.code === 'window.closed' ? [] : [JSON.stringify(closed.paused)],
+    ),
     ...(await verifyFinalState(fixture, evidence, { phase, pauses: [], resumes: 2 })),
   ];
 }

@@ -11,10 +11,10 @@ export interface FaultProof {
 
 /** Each proof is imported only when it runs, in its own lab. */
 export const faultProofs: readonly FaultProof[] = [
-  { name: 'kills', title: 'proxroll killed at twenty moments of a run', prove: async () => (await import('./kills.ts')).proveKills },
+  { name: 'kills', title: 'proxroll killed at twenty points in a run', prove: async () => (await import('./kills.ts')).proveKills },
   {
     name: 'unplug-own',
-    title: 'the own node unplugged in mid-drain, in mid-upgrade and while it reboots',
+    title: 'the local node loses power during its drain, its upgrade and its reboot',
     prove: async () => (await import('./unplug-own.ts')).proveUnplugOwn,
   },
   { name: 'cut-links', title: 'the link of each node cut once', prove: async () => (await import('./cut-links.ts')).proveCutLinks },
@@ -30,7 +30,7 @@ export const faultProofs: readonly FaultProof[] = [
   },
   {
     name: 'guard',
-    title: 'the own node does not come back, and its peers speak up',
+    title: 'the local node does not come back, and its peers raise an alert',
     prove: async () => (await import('./guard.ts')).proveGuard,
   },
   {
@@ -40,7 +40,7 @@ export const faultProofs: readonly FaultProof[] = [
   },
   {
     name: 'bad-input',
-    title: 'wrong configuration, strange host key, silent sshd, failing package, holds and pauses',
+    title: 'wrong configuration, unknown host key, stopped sshd, failing package, holds and pauses',
     prove: async () => (await import('./bad-input.ts')).proveBadInput,
   },
   {

@@ -94,7 +94,7 @@ async function runFaultProofInNewLab(
 async function readVerdicts(labRun: LabRun, exitCode: number): Promise<readonly Verdict[]> {
   const path = join(labRun.folder, verdictsFileName);
   if (await exists(path)) return JSON.parse(await readFile(path, 'utf8')) as Verdict[];
-  return [createVerdict('it could be carried out', [`it broke off with exit code ${exitCode}`])];
+  return [createVerdict('the proof ran to completion', [`it broke off with exit code ${exitCode}`])];
 }
 
 function printSummary(results: readonly FaultProofResult[], tookMs: number): void {

@@ -64,22 +64,22 @@ export async function proveTwoAgents(plan: FaultProofOptions): Promise<readonly 
     createVerdict('never two runs at once', done.filter(hasOverlappingRuns).map(formatRoundName)),
     createVerdict('every round had a run', done.filter(({ parts }) => parts.every(({ run }) => run === undefined)).map(formatRoundName)),
     createVerdict(
-      'every run came to its end',
+      'every run finished',
       done.flatMap((round) => round.parts.filter(({ run }) => run?.toMs === Infinity).map(() => formatRoundName(round))),
     ),
     createVerdict(
-      'whoever began no run named the node that holds the cluster',
+      'each process that lost the race named the node that holds the cluster lock',
       done.flatMap((round) => findRefusalsWithoutHolder(round)),
     ),
     createVerdict(
-      'whoever began no run ended with the exit code for busy or blocked',
+      'each process that lost the race exited with the code for busy or blocked',
       done.flatMap((round) => findWrongExitCodes(round)),
     ),
     createVerdict(
       'no lock was left behind',
       done.filter(({ lockLeft }) => lockLeft !== '').map((round) => `${formatRoundName(round)}: ${round.lockLeft}`),
     ),
-    createVerdict('in most rounds there was a loser', both.length * 2 < rounds ? [] : [`two runs in ${both.length} of ${rounds}`]),
+    createVerdict('in most rounds, one process lost the race', both.length * 2 < rounds ? [] : [`two runs in ${both.length} of ${rounds}`]),
     createVerdict(
       'the work was done once',
       countReboots(fixture, 'pve3') === 1 ? [] : [`pve3 was rebooted ${countReboots(fixture, 'pve3')} times`],

@@ -57,7 +57,7 @@ export async function proveUnplugOwn(plan: FaultProofOptions): Promise<readonly 
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
     createVerdict(
-      'each power cut came in the step it was meant for',
+      'each power cut happened during the intended step',
       [inDrain, inUpgrade, inReboot].filter(({ ok }) => !ok).map(({ when }) => when),
     ),
     ...(await verifyFinalState(fixture, evidence, ending, { unplugged: 'pve1' })),

@@ -24,7 +24,10 @@ export function verifyNotificationsReceived(
         .filter((title) => !next.some((one) => title.test(one)))
         .map((title) => `${title.source} is not among ${next.join(' | ')}`);
     });
-    return createVerdict(`${name} was told all of it, in its order and once`, [...wrong, ...rest.map((title) => `besides: ${title}`)]);
+    return createVerdict(`${name} received every notification once and in order`, [
+      ...wrong,
+      ...rest.map((title) => `unexpected: ${title}`),
+    ]);
   });
 }
 
@@ -51,11 +54,11 @@ export async function verifyNoSecretLeaked(
   const leakingCommands = await findLeakingCommands(cluster, secrets);
   return [
     createVerdict('no secret is left on the disk or in the journal of any host', found.flat()),
-    createVerdict(`no secret stood in the process list, read ${processes.looks} times with ${processes.seen.size} different lines`, [
+    createVerdict(`no secret appeared in the process list (${processes.looks} samples, ${processes.seen.size} distinct lines)`, [
       ...shown,
       ...(processes.seen.size < 100 ? ['too few to say so'] : []),
     ]),
-    createVerdict('no secret is in what the commands print', leakingCommands),
+    createVerdict('no secret appears in command output', leakingCommands),
   ];
 }
 

@@ -12,7 +12,7 @@ export async function verifyTemporaryChangesReverted(cluster: LabCluster): Promi
   const lock = await cluster.ssh.run(getFirstNodeAddress(cluster), 'ls /etc/pve/priv/lock');
   const verdicts = [
     createVerdict(
-      'the lock of the cluster was given back',
+      'the cluster lock was released',
       lock.split('\n').filter((name) => name === 'proxroll'),
     ),
   ];

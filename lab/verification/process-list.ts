@@ -16,7 +16,7 @@ const pollIntervalMs = 50;
 export function watchProcesses(): ProcessWatcher {
   const seen = new Set<string>();
   const over = new AbortController();
-  let looks = 0;
+  let sampleCount = 0;
   const work = (async () => {
     while (!over.signal.aborted) {
       for (const pid of await readdir('/proc')) {
@@ -25,13 +25,13 @@ export function watchProcesses(): ProcessWatcher {
         const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
         if (words !== '') seen.add(words.replaceAll('\0', ' ').trim());
       }
-      looks++;
+      sampleCount++;
       await delay(pollIntervalMs);
     }
   })();
   return {
     get looks() {
-      return looks;
+      return sampleCount;
     },
     seen,
     stop: () => {

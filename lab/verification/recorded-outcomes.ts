@@ -39,7 +39,7 @@ export function openRecordedOutcomes<Row>(file: URL, row: z.ZodType<Row>, nameOf
       return rows.map((seen) => {
         const before = recorded.find((each) => nameOf(each) === nameOf(seen));
         return createVerdict(
-          `${nameOf(seen)}: it was seen as it is on record`,
+          `${nameOf(seen)}: the outcome matches the recorded one`,
           same(before, seen) ? [] : [`seen ${JSON.stringify(seen)}, recorded ${JSON.stringify(before) ?? 'nothing'}`],
         );
       });

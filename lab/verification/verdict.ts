@@ -43,7 +43,7 @@ export function verifyRunEvidence(evidence: RunEvidence): readonly Verdict[] {
   const always = [
     createVerdict('every package of the new release is on every node', findWrongVersions(evidence)),
     createVerdict(
-      'dpkg has nothing half done',
+      'dpkg has no half-installed packages',
       [...evidence.audit].filter(([, text]) => text.trim() !== '').map(([host, text]) => `${host}: ${text}`),
     ),
     createVerdict('every boot id changed exactly once', findWrongBootCounts(evidence)),
@@ -64,9 +64,9 @@ export function verifyRunEvidence(evidence: RunEvidence): readonly Verdict[] {
       'no running VM was stopped',
       findInterruptedGuests(evidence, (guest) => !guest.mayStop && guest.interruptions > 0),
     ),
-    createVerdict('no node was patched while another was away', findUpgradesDuringAbsence(evidence)),
-    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(evidence)),
-    createVerdict('the node that carries proxroll was patched last', findOwnNodeNotPatchedLast(evidence)),
+    createVerdict('no node was patched while another was down', findUpgradesDuringAbsence(evidence)),
+    createVerdict('no two nodes were being patched or down at the same time', findOverlappingTurns(evidence)),
+    createVerdict('the node that runs proxroll was patched last', findOwnNodeNotPatchedLast(evidence)),
     createVerdict('quorum was never lost', findQuorumLosses(evidence)),
   ];
 }

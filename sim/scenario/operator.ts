@@ -104,7 +104,7 @@ function isNamedInEnding({ title }: SimGuest, ending: ScenarioEnding): boolean {
   return 'what' in ending && ending.what?.includes(`${title} (`) === true;
 }
 
-/** Whoever is told that a storage is unavailable starts the guest that serves it. */
+/** When a storage is reported as unavailable, the operator starts the guest that serves it. */
 function servesNamedStorage({ vmid }: SimGuest, ending: ScenarioEnding, { storages }: World): boolean {
   const text = ending.kind === 'blocked' ? undefined : 'what' in ending ? ending.what : '';
   return storages.all.some(({ id, servedBy }) => servedBy === vmid && (text?.includes(`storage ${id} `) ?? true));

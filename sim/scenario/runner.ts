@@ -97,9 +97,9 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   let hasFailed = false;
   /** True if the last process exited for a reboot of its own node that has not happened yet. */
   let away = false;
-  const say = (line: string): void => print('agent', line);
+  const printAgentLine = (line: string): void => print('agent', line);
 
-  const logRequestError = (error: unknown): void => say(`not told: ${String(error)}`);
+  const logRequestError = (error: unknown): void => printAgentLine(`not told: ${String(error)}`);
 
   const person = (action: OperatorAction): void => {
     switch (action.kind) {
@@ -150,14 +150,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         config,
         only,
         stop: stop.signal,
-        say,
+        say: printAgentLine,
         onEvent,
         onApproval,
         ...omitUndefined({ approved, trigger }),
       };
       const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
         const why = error instanceof Error ? error.message : String(error);
-        say(`ended with an error: ${why}`);
+        printAgentLine(`ended with an error: ${why}`);
         return { kind: 'failed', why };
       });
       away = ending.kind === 'leaving';
@@ -208,7 +208,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   };
   /** Starts a second agent on another node. It has its own disk and is never restarted. */
   const startAnother = (node: string): void => {
-    const logOnOtherNode = (line: string): void => say(`(on ${node}) ${line}`);
+    const logOnOtherNode = (line: string): void => printAgentLine(`(on ${node}) ${line}`);
     const other = new SimAgent({
       world,
       clock,

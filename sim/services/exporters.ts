@@ -159,7 +159,7 @@ function getCurrentStart(node: ExporterHost, kind: ExporterName): Pick<ExporterS
   return started?.bootId === node.bootId ? started : { args: readExporterArgs(node, kind), atMs: node.bootedAtMs };
 }
 
-/** Returns whether the running exporter uses the current defaults file. One that started before a change keeps its old settings. */
+/** Returns whether the running exporter uses the current defaults file. An exporter keeps its old settings until it restarts. */
 export function isExporterConfigLoaded(node: ExporterHost, kind: ExporterName): boolean {
   return getCurrentStart(node, kind).args === readExporterArgs(node, kind);
 }

@@ -327,10 +327,10 @@ export class SimUnifiController {
 
   #row(device: SimUnifiDevice, index: number, nowMs: number): object {
     const { mac, spec, starts, installs } = device;
-    const heardMs = device.getLastReportMs(nowMs, this.#everyMs);
-    const start = starts.filter(({ atMs }) => atMs <= heardMs).at(-1) ?? starts[0];
-    const isLost = device.isDeaf || nowMs - heardMs > lostAfterMissedReports * this.#everyMs;
-    const uptime = Math.floor((heardMs - (start?.atMs ?? 0)) / 1000);
+    const lastReportMs = device.getLastReportMs(nowMs, this.#everyMs);
+    const start = starts.filter(({ atMs }) => atMs <= lastReportMs).at(-1) ?? starts[0];
+    const isLost = device.isDeaf || nowMs - lastReportMs > lostAfterMissedReports * this.#everyMs;
+    const uptime = Math.floor((lastReportMs - (start?.atMs ?? 0)) / 1000);
     const version = start?.version ?? '';
     const newer = spec.newer === version ? undefined : spec.newer;
     return {
@@ -348,7 +348,7 @@ export class SimUnifiController {
       upgradable: newer !== undefined,
       ...(newer === undefined ? {} : { upgrade_to_firmware: newer }),
       rollupgrade: false,
-      last_seen: Math.floor(heardMs / 1000),
+      last_seen: Math.floor(lastReportMs / 1000),
       next_interval: this.#everyMs / 1000,
       // Older devices report only their uptime, and that field disappears while they are offline.
       ...(isLost ? {} : { uptime, ...(index % 2 === 0 ? { startup_timestamp: Math.floor((start?.atMs ?? 0) / 1000) } : {}) }),

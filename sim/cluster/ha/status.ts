@@ -141,9 +141,13 @@ export function getGuestHaState(world: HaStatusWorld, sid: string): string | und
 /** Returns when the node last wrote its status, in seconds. A running, quorate node does so every few seconds. */
 function getLastStatusTimeS(world: HaStatusWorld, name: string): number {
   const node = world.findNode(name);
-  const heardMs = Math.min(world.timers.now(), node?.lostAtMs ?? Number.POSITIVE_INFINITY, node?.lrmSilentAtMs ?? Number.POSITIVE_INFINITY);
+  const lastReportMs = Math.min(
+    world.timers.now(),
+    node?.lostAtMs ?? Number.POSITIVE_INFINITY,
+    node?.lrmSilentAtMs ?? Number.POSITIVE_INFINITY,
+  );
   const everyMs = world.latencies.haTickMs;
-  return Math.floor((Math.floor(heardMs / everyMs) * everyMs) / 1000);
+  return Math.floor((Math.floor(lastReportMs / everyMs) * everyMs) / 1000);
 }
 
 function listManagedServices(world: HaStatusWorld): SimHaService[] {
