@@ -4,6 +4,7 @@ import { agentFaultSyntax } from '../faults/agent.ts';
 import { aptFaultSyntax } from '../faults/apt.ts';
 import { callFaultSyntax } from '../faults/call.ts';
 import type { Fault } from '../faults/fault.ts';
+import { cephFaultSyntax } from '../faults/ceph.ts';
 import { guestFaultSyntax } from '../faults/guest.ts';
 import { nodeFaultSyntax } from '../faults/node.ts';
 import { operatorFaultSyntax } from '../faults/operator.ts';
@@ -40,6 +41,14 @@ function buildActionSchema({ shape, fault }: FaultSyntax): z.ZodType<ParsedScena
   });
 }
 
-const syntaxGroups = [agentFaultSyntax, nodeFaultSyntax, aptFaultSyntax, guestFaultSyntax, operatorFaultSyntax, callFaultSyntax];
+const syntaxGroups = [
+  agentFaultSyntax,
+  nodeFaultSyntax,
+  aptFaultSyntax,
+  guestFaultSyntax,
+  operatorFaultSyntax,
+  callFaultSyntax,
+  cephFaultSyntax,
+];
 
 export const scenarioActionSchema = z.union(syntaxGroups.map((group) => z.union(group.map(buildActionSchema))));

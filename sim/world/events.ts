@@ -68,7 +68,17 @@ export type WorldEvent =
     }
   | { readonly type: 'ha.maintenance'; readonly node: string; readonly on: boolean }
   | { readonly type: 'ha.master'; readonly node: string }
-  | { readonly type: 'ceph.noout'; readonly host: string; readonly on: boolean }
+  /** `target` is the OSD or CRUSH bucket that has the flag, unless that is the bucket with the host's name. */
+  | { readonly type: 'ceph.noout'; readonly host: string; readonly on: boolean; readonly target?: string }
+  /** A command changed a Ceph daemon such as `osd.3`. `unsafe` is the reason why `ok-to-stop` would have refused that. */
+  | {
+      readonly type: 'ceph.daemon';
+      readonly node: string;
+      readonly daemon: string;
+      readonly change: 'stopped' | 'started' | 'restarted' | 'failed over';
+      readonly wasOutdated: boolean;
+      readonly unsafe?: string;
+    }
   | { readonly type: 'crs'; readonly crs: string }
   /** A peer's reboot guard reported that the awaited node has not returned. `told` is the number of receivers that it also notified. */
   | { readonly type: 'guard.spoke'; readonly node: string; readonly awaited: string; readonly run: string; readonly told: number }
@@ -204,7 +214,13 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
     case 'crs':
       return { subject: 'cluster', text: `crs is ${event.crs}`, isPrinted: true };
     case 'ceph.noout':
-      return { subject: event.host, text: event.on ? 'noout set' : 'noout unset', isPrinted: true };
+      return {
+        subject: event.host,
+        text: `noout ${event.on ? 'set' : 'unset'}${event.target === undefined ? '' : ` for ${event.target}`}`,
+        isPrinted: true,
+      };
+    case 'ceph.daemon':
+      return { subject: event.node, text: `${event.daemon} ${event.change}`, isPrinted: true };
     case 'guard.spoke':
       return {
         subject: event.node,

@@ -468,6 +468,22 @@ export interface CephSpec {
   /** The nodes with a monitor. In `managers` the active manager comes first. Both default to all nodes with OSDs. */
   readonly monitors?: readonly string[];
   readonly managers?: readonly string[];
+  /** The nodes with a metadata server, the active one first. If there are any, they serve one file system named `cephfs`. */
+  readonly mds?: readonly string[];
+  /** The nodes, or single daemons such as `osd.3`, whose processes run code that an earlier upgrade has replaced. */
+  readonly outdated?: readonly string[];
+  /** OSDs with a dead disk. They are down and out, and their data has all its copies elsewhere. */
+  readonly outOsds?: readonly number[];
+  /** The CRUSH bucket names that differ from their node's name, by node. */
+  readonly crushNames?: Readonly<Record<string, string>>;
+  /** Flags such as `nodown`, by CRUSH bucket or OSD (`osd.3`). Use `nooutHosts` for noout. */
+  readonly groupFlags?: Readonly<Record<string, readonly string[]>>;
+  /** The health codes that an administrator has muted. */
+  readonly muted?: readonly string[];
+  /** The pools by name. By default there is one that tolerates the loss of `spareHosts` hosts. */
+  readonly pools?: Readonly<Record<string, { readonly size: number; readonly minSize: number; readonly erasureCoded?: boolean }>>;
+  /** The balancer moves a placement group for this long after the start. */
+  readonly rebalancingMs?: number;
   /** The number of hosts that can be down before data becomes unavailable. */
   readonly spareHosts?: number;
   /** The duration of recovery after a host returns. The default is 20 seconds. */

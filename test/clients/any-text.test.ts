@@ -96,6 +96,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   changelogQuery: () => ['vim', '2', '1'],
   exporterMetricsQuery: () => ['node', '10.0.0.1', 9100],
   osdOkToStopQuery: () => [[1]],
+  daemonOkToStopQuery: () => ['mon', ['pve1']],
   migrationPreconditionsQuery: () => ['pve1', 'qemu', 101],
   decodeCsrQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
   autostartContainersQuery: () => ['docker', ['web']],
@@ -132,7 +133,7 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   writtenThroughCommand: normalizeFileReadAsUtf8,
 };
 
-const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup'].flatMap(readRecordings);
+const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup', 'ceph-18.2'].flatMap(readRecordings);
 
 /** This sample contains error messages of real programs, and some secrets. */
 const words = `E: Repository 'http://a/debian trixie InRelease' changed its 'Suite' value from 'stable' to 'oldstable'

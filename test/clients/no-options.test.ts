@@ -5,7 +5,8 @@ import * as apt from '../../src/clients/apt/apt-get.ts';
 import { setGuestAgentOption } from '../../src/stages/os-patching/clients/guest-agent.ts';
 import * as arrays from '../../src/stages/machines/clients/disks.ts';
 import type { HostShell } from '../../src/clients/core/command.ts';
-import * as ceph from '../../src/clients/proxmox/ceph.ts';
+import { daemonOkToStopQuery } from '../../src/stages/pve/clients/ceph/ok-to-stop.ts';
+import * as ceph from '../../src/stages/pve/clients/ceph/osd-map.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
 import { autostartContainersQuery } from '../../src/stages/os-patching/clients/autostart.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
@@ -65,7 +66,11 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   btrfsDeviceErrorsQuery: [arrays.btrfsDeviceErrorsQuery],
   btrfsMissingBytesQuery: [arrays.btrfsMissingBytesQuery],
   btrfsScrubRunningQuery: [arrays.btrfsScrubRunningQuery],
-  setCephNoout: [(word) => ceph.setCephNoout(at, word, 'set')],
+  setCephNoout: [(word) => ceph.setCephNoout(at, [word], 'set')],
+  daemonOkToStopQuery: [(word) => daemonOkToStopQuery('mon', [word])],
+  // These only add arguments that their callers have checked.
+  cephJsonCommand: [],
+  cephChangeCommand: [],
   autostartContainersQuery: [(word) => autostartContainersQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery(word, '1', undefined)],
   // This only searches a file's content for the kernel's name.
@@ -138,6 +143,7 @@ const wordless = new Set([
   ...['grubEnvVariableQuery', 'readDkms', 'runKernelQueries'],
   ...[
     'osdOkToStopQuery',
+    'readCephFacts',
     'writeLockHolder',
     'writeHoldFile',
     'removeHoldFile',

@@ -29,7 +29,7 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
 
 /** Not asked on a lone node, or without Ceph: there they fail as the real ones do. */
 const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedCorosyncLinkIdsQuery', 'qdeviceQuery'];
-const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdFlagsQuery', 'cephManagersQuery'];
+const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdMapQuery', 'cephDaemonsQuery', 'activeCephManagerQuery', 'cephFsQuery'];
 
 for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
   test(`every question gets an answer that can be read on every node of the simulated ${name}`, async () => {

@@ -19,6 +19,8 @@ export function simulateFind(process: SimProcess): number {
     for (const guest of process.world.guests.upOn(process.node.name))
       if (guest.kind === 'qemu' && guest.startedAtMs < process.node.qemuSinceMs)
         process.out(`/proc/${guest.pid} /usr/bin/qemu-system-x86_64 (deleted)`);
+    for (const { type, pid, isOutdated } of process.world.ceph.daemons.on(process.node.name))
+      if (isOutdated && pid !== 0) process.out(`/proc/${pid} /usr/bin/ceph-${type} (deleted)`);
     return 0;
   }
   if (process.argv[1] === '/var/lib/dpkg/info') {

@@ -1,4 +1,4 @@
-/** Simulates the `ceph` command: health, OSDs by host, and the per-host noout flag. */
+/** Simulates the `ceph` command: health, daemons, `ok-to-stop`, failovers, and the noout flag. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateCephCommand(process: SimProcess): number {
@@ -18,17 +18,29 @@ export function simulateCephCommand(process: SimProcess): number {
   if (command === '' || command === 'status') return printJson(process, world.ceph.status());
   if (command === 'osd tree') return printJson(process, world.ceph.tree());
   if (command === 'osd dump') return printJson(process, world.ceph.dump());
-  if (command === 'mgr dump') return printJson(process, world.ceph.managers());
+  if (command === 'mgr stat') return printJson(process, world.ceph.managerStatus());
+  if (command === 'node ls') return printJson(process, world.ceph.nodeList());
+  if (command === 'fs dump') return printJson(process, world.ceph.fsDump());
   if (command === 'health' || command === 'health detail') return printJson(process, world.ceph.status()['health']);
   if (command.startsWith('osd ok-to-stop')) {
     const answer = world.ceph.okToStop(args.slice(2).map(Number));
     printJson(process, answer);
     return answer.ok_to_stop ? 0 : process.fail(16, 'Error EBUSY: unsafe to stop osd(s) at this time');
   }
-  const group = /^osd (set|unset)-group noout (\S+)$/.exec(command);
-  if (group === null) return process.fail(22, 'no valid command found', 'Error EINVAL: invalid command');
-  const [, verb, host = ''] = group;
-  if (!world.ceph.setNoout(host, verb === 'set')) return process.fail(22, `Error EINVAL: invalid host ${host}`);
+  const [type, verb = '', ...names] = args;
+  const daemons = world.ceph.daemons.all.filter((daemon) => daemon.type === type && names.includes(daemon.id));
+  if (/^(mon|mds) ok-to-stop /.test(command)) {
+    const reason = world.ceph.findReasonNotToStop(daemons);
+    return reason === undefined ? 0 : process.fail(16, `Error EBUSY: ${reason}`);
+  }
+  if (/^(mgr|mds) fail /.test(command)) {
+    for (const daemon of daemons) world.ceph.daemons.failOver(daemon);
+    return 0;
+  }
+  if (!/^osd (set|unset)-group noout /.test(command)) return process.fail(22, 'no valid command found', 'Error EINVAL: invalid command');
+  for (const target of names.slice(1))
+    if (!world.ceph.setNoout(target, verb === 'set-group'))
+      return process.fail(22, `Error EINVAL: unable to parse osd id or crush node or device class: "${target}". `);
   return 0;
 }
 

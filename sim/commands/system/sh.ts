@@ -3,7 +3,7 @@
  * a unit and reading its log, apt with a progress file, and background jobs on systems without systemd.
  */
 import { aptStatusWrapperScript } from '../../../src/stages/debian/clients/apt-status.ts';
-import { cephBaseArgv } from '../../../src/clients/proxmox/ceph.ts';
+import { cephBaseArgv } from '../../../src/stages/pve/clients/ceph/command.ts';
 import { rebootGuardScript } from '../../../src/stages/pve/clients/reboot-guard.ts';
 import { startDetachedJobScript, detachedJobStateScript } from '../../../src/stages/os-patching/clients/detached-job.ts';
 import { bootIdScript, uptimeScript } from '../../../src/clients/linux/host.ts';
@@ -55,6 +55,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   const inside = (...argv: readonly [string, ...string[]]): SimProcess => Object.assign(Object.create(process) as SimProcess, { argv });
   if (ha === 'ha') await simulateHaManagerCommand(inside('ha-manager', 'crm-command', 'node-maintenance', 'disable', awaited));
   if (noout === 'noout') simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', awaited));
+  if (noout?.startsWith('osd.') === true) simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', ...noout.split(' ')));
   return 0;
 }
 

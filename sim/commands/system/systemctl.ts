@@ -4,6 +4,7 @@ import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { interruptClientWork } from '../../services/client-work.ts';
 import { simulateExporterSystemctl } from '../services/exporters.ts';
+import { isCephDaemonUnit, simulateCephSystemctl } from '../storage/ceph-units.ts';
 import { stopSimUnit } from '../../hosts/transient-units.ts';
 import type { SimUnit } from '../../hosts/process-types.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
@@ -14,6 +15,7 @@ export function simulateSystemctl(process: SimProcess): number {
   const operands = args.filter((arg) => !arg.startsWith('-') && arg !== verb);
   const exporter = findExporterByUnit(operands[0] ?? '');
   if (exporter !== undefined) return simulateExporterSystemctl(process, verb ?? '', exporter);
+  if (isCephDaemonUnit(operands[0] ?? '')) return simulateCephSystemctl(process, verb ?? '', operands);
   switch (verb) {
     case 'daemon-reload':
       return 0;

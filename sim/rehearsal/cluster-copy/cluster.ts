@@ -5,8 +5,9 @@
 import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
-import type { CephFacts, HaFacts, QuorumFacts, ClusterState, StorageFacts, HaRule } from '../../../src/model/cluster/cluster-state.ts';
-import type { CephSpec, HaRuleSpec, HaSpec, QuorumSpec, StorageSpec, WorldSpec } from '../../world/spec.ts';
+import { buildCephSpec, getPresentCeph } from './ceph.ts';
+import type { HaFacts, QuorumFacts, ClusterState, StorageFacts, HaRule } from '../../../src/model/cluster/cluster-state.ts';
+import type { HaRuleSpec, HaSpec, QuorumSpec, StorageSpec, WorldSpec } from '../../world/spec.ts';
 import { createBackupSpecLookup } from './backups.ts';
 import { buildGuestSpec } from './guest.ts';
 import { estimateMemoryUse, buildNodeSpec, type CopyGapReporter } from './node.ts';
@@ -200,44 +201,6 @@ function buildHaRuleSpec(rule: HaRule): HaRuleSpec {
   if (rule.kind === 'resource-affinity') return { services: rule.services, affinity: rule.affinity };
   const { services, nodes, priorities, strict } = rule;
   return { services, nodes, ...(priorities === undefined ? {} : { priorities }), ...(strict ? { strict } : {}) };
-}
-
-type PresentCeph = CephFacts & { readonly kind: 'present' };
-
-function getPresentCeph({ ceph }: ClusterState, missing: CopyGapReporter): PresentCeph | undefined {
-  if (ceph.known) return ceph.value.kind === 'present' ? ceph.value : undefined;
-  missing(`Ceph (${ceph.why})`);
-  return undefined;
-}
-
-function buildCephSpec(ceph: PresentCeph, { nodes }: ClusterState, missing: CopyGapReporter): CephSpec {
-  missing('Ceph pools and failure domains; the simulation assumes that Ceph tolerates one host being down');
-  const externalHosts = Object.entries(ceph.osdsByHost).filter(
-    ([host, osds]) => osds.length > 0 && !nodes.some((node) => node.name === host),
-  );
-  if (externalHosts.length > 0) missing(`Ceph hosts outside this cluster: ${externalHosts.map(([host]) => host).join(', ')}`);
-  if (ceph.osdsUp < ceph.osds) missing(`${ceph.osds - ceph.osdsUp} OSDs that are down`);
-  if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
-  // Older releases saved the health check codes, but not which of them were errors.
-  const errors = ceph.errors ?? (ceph.health === 'HEALTH_ERR' ? ceph.checks : []);
-  // The simulator raises these codes by itself when the flags are set.
-  const { nooutHosts, flags = [] } = ceph;
-  const codes = ceph.checks.filter(
-    (code) => !(code === 'OSD_FLAGS' && nooutHosts.length > 0) && !(code === 'OSDMAP_FLAGS' && flags.length > 0),
-  );
-  const filterClusterNodes = (names: readonly string[]) => names.filter((name) => nodes.some((node) => node.name === name));
-  const { monitors, managers } = ceph;
-  return {
-    checks: Object.fromEntries(codes.map((code) => [code, { severity: errors.includes(code) ? 'HEALTH_ERR' : 'HEALTH_WARN' }])),
-    nooutHosts,
-    ...(flags.length === 0 ? {} : { flags }),
-    ...(monitors === undefined || filterClusterNodes(monitors.inQuorum).length === 0
-      ? {}
-      : { monitors: filterClusterNodes(monitors.inQuorum) }),
-    ...(managers === undefined || filterClusterNodes([managers.active]).length === 0
-      ? {}
-      : { managers: filterClusterNodes([managers.active, ...managers.standbys]) }),
-  };
 }
 
 function sum(numbers: readonly number[]): number {

@@ -336,6 +336,21 @@ export const worldSchemaShape = {
       'healing-time': timeSpanSchema.optional(),
       monitors: z.array(z.string()).optional(),
       managers: z.array(z.string()).optional(),
+      mds: z.array(z.string()).optional(),
+      outdated: z.array(z.string()).optional(),
+      'out-osds': z.array(z.number().int().min(0)).optional(),
+      'crush-names': z.record(z.string(), z.string()).optional(),
+      'group-flags': z.record(z.string(), z.array(z.string())).optional(),
+      muted: z.array(z.string()).optional(),
+      pools: z
+        .record(
+          z.string(),
+          z
+            .strictObject({ size: z.number().int().min(1), 'min-size': z.number().int().min(1), 'erasure-coded': z.boolean().optional() })
+            .transform(toSpecFields),
+        )
+        .optional(),
+      'rebalancing-time': timeSpanSchema.optional(),
     })
     .transform(toSpecFields)
     .optional(),
@@ -384,6 +399,7 @@ const fieldByYamlKey: Readonly<Record<string, string>> = {
   used: 'usedBytes',
   'boot-time': 'bootMs',
   'healing-time': 'healingMs',
+  'rebalancing-time': 'rebalancingMs',
   'shutdown-time': 'shutdownMs',
   'start-time': 'startMs',
   'up-for': 'upForMs',

@@ -35,6 +35,7 @@ const durationKeys: Readonly<Record<string, string>> = {
   shutdownMs: 'shutdown-time',
   startMs: 'start-time',
   healingMs: 'healing-time',
+  rebalancingMs: 'rebalancing-time',
   ageMs: 'age',
   backupAgeMs: 'backup-age',
   backupJobFailedMs: 'backup-job-failed',
@@ -46,7 +47,18 @@ const durationKeys: Readonly<Record<string, string>> = {
 };
 
 /** The keys inside these fields are external names, such as paths and packages, so they are not converted. */
-const verbatimFields: readonly string[] = ['installed', 'files', 'config', 'sickUnits', 'checks', 'priorities', 'stores', 'cables'];
+const verbatimFields: readonly string[] = [
+  'installed',
+  'files',
+  'config',
+  'sickUnits',
+  'checks',
+  'priorities',
+  'stores',
+  'cables',
+  'crushNames',
+  'groupFlags',
+];
 
 function serializeFields(spec: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(spec).flatMap(([key, value]) => (value === undefined ? [] : [serializeField(key, value)])));
@@ -59,7 +71,7 @@ function serializeField(key: string, value: unknown): readonly [word: string, va
   if (span !== undefined) return [span, typeof value === 'number' ? `${Math.round(value)}ms` : value];
   const yamlKey = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   if (verbatimFields.includes(key)) return [yamlKey, value];
-  if (key === 'fileSystems' || key === 'storageRoom' || key === 'devices')
+  if (key === 'fileSystems' || key === 'storageRoom' || key === 'devices' || key === 'pools')
     return [yamlKey, Object.fromEntries(Object.entries(value as object).map(([path, entry]) => [path, serializeFields(entry as object)]))];
   if (Array.isArray(value)) return [yamlKey, value.map((item: unknown) => (isObject(item) ? serializeFields(item) : item))];
   return [yamlKey, isObject(value) ? serializeFields(value) : value];

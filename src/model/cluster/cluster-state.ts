@@ -2,6 +2,7 @@
  * The state of the whole cluster at one moment. It is plain data, so it can be saved with the run (as `snapshot.json`), printed, compared
  * and replayed.
  */
+import type { CephFacts } from './ceph.ts';
 import type { BackupListing } from '../guests/backup.ts';
 import type { GuestFacts } from '../guests/guest.ts';
 import type { NodeFacts, TaskFacts } from './node.ts';
@@ -164,33 +165,6 @@ export type HaRule =
       readonly id: string;
       readonly services: readonly string[];
       readonly affinity: 'positive' | 'negative';
-    };
-
-export type CephFacts =
-  | { readonly kind: 'absent' }
-  | {
-      readonly kind: 'present';
-      readonly health: string;
-      /** The codes of the active Ceph health checks, excluding muted ones. */
-      readonly checks: readonly string[];
-      /** The codes in `checks` that have error severity. This and the other optional fields are missing in data saved by older releases. */
-      readonly errors?: readonly string[];
-      readonly osdsUp: number;
-      readonly osds: number;
-      /** The number of placement groups that are not active+clean or in a harmless variant of that state. */
-      readonly unsettledPgs: number;
-      /** True if all unsettled placement groups are recovering and nothing blocks their recovery. */
-      readonly heals?: true;
-      /** OSD ids by node name, from the CRUSH tree. */
-      readonly osdsByHost: Readonly<Record<string, readonly number[]>>;
-      readonly nooutHosts: readonly string[];
-      /** The cluster-wide flags that are set, such as `noout` or `norebalance`. */
-      readonly flags?: readonly string[];
-      /**
-       * `inQuorum` has the names of the monitors in quorum, which are usually host names, and `configured` is the total number of monitors.
-       */
-      readonly monitors?: { readonly inQuorum: readonly string[]; readonly configured: number };
-      readonly managers?: { readonly active: string; readonly standbys: readonly string[] };
     };
 
 export interface ClusterLockHolder {

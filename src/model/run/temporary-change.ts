@@ -20,7 +20,9 @@ interface GuestChangeBase<K extends string> {
 }
 
 export type TemporaryChange =
-  | NodeChangeBase<'ha-maintenance' | 'noout' | 'proxlb'>
+  | NodeChangeBase<'ha-maintenance' | 'proxlb'>
+  /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
+  | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
   /** The HA manager's balancer is disabled. `crs` is the original value in datacenter.cfg, and `during` is the temporary one. */
   | (NodeChangeBase<'rebalance'> & { readonly crs: string; readonly during: string })
   /**
@@ -75,6 +77,11 @@ export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
   return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
 }
 
+/** Returns the arguments of `ceph osd set-group` and `ceph osd unset-group` for a `noout` change. */
+export function listNooutTargets({ node, osds }: Extract<TemporaryChange, { kind: 'noout' }>): readonly string[] {
+  return osds?.map((id) => `osd.${id}`) ?? [node];
+}
+
 export type TemporaryGuestChange = Extract<TemporaryChange, { vmid: number }>;
 
 interface ChangeFormatters<L> {
@@ -98,7 +105,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   noout: {
     name: ({ node }) => `${node} noout`,
     text: ({ node }) => `Ceph noout is set for ${node}`,
-    byHand: ({ node }) => `ceph osd unset-group noout ${node}`,
+    byHand: (change) => `ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`,
   },
   proxlb: {
     name: ({ node }) => `${node} ProxLB`,

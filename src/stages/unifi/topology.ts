@@ -1,6 +1,6 @@
 /** Reads a controller's devices and finds out where the cluster's nodes are plugged in. */
 import { buildNodeHost } from '../../clients/core/command.ts';
-import { cephNetworksQuery } from '../../clients/proxmox/ceph.ts';
+import { cephNetworksQuery } from '../../clients/proxmox/ceph-config.ts';
 import { corosyncMembersQuery } from '../../clients/proxmox/cluster/corosync-config.ts';
 import { connectedCorosyncLinkIdsQuery, networkInterfacesQuery, type NetworkInterface } from '../../clients/linux/network.ts';
 import { runQueries } from '../../clients/core/query.ts';

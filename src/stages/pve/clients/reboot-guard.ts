@@ -11,7 +11,7 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../../clients/core/command.ts';
-import { cephBaseArgv } from '../../../clients/proxmox/ceph.ts';
+import { cephBaseArgv } from './ceph/command.ts';
 import { rebootGuardUnitName } from '../../../clients/linux/unit-names.ts';
 
 export interface RebootGuard {
@@ -20,6 +20,8 @@ export interface RebootGuard {
   readonly afterS: number;
   readonly haMaintenance: boolean;
   readonly noout: boolean;
+  /** Set if `noout` was set for these OSDs and not for the node's CRUSH bucket. */
+  readonly nooutOsds?: readonly number[] | undefined;
 }
 
 /**
@@ -27,13 +29,15 @@ export interface RebootGuard {
  * root if sendmail is installed.
  *
  * All data is passed as arguments: $1 is the name of the rebooted node, $2 is the run ID, $3 is `ha` if HA maintenance must be ended, and
- * $4 is `noout` if Ceph's noout flag must be removed. Otherwise $3 and $4 are `-`.
+ * $4 is `noout` if Ceph's noout flag must be removed from the node, or lists the flagged OSDs (`osd.2 osd.3`). Otherwise $3 and $4
+ * are `-`.
  */
 export const rebootGuardScript = [
   'said="proxroll: $1 has not come back from its reboot (run $2). What was borrowed for it is given back now; look at its console."',
   'logger -p daemon.err -t proxroll "$said"',
   'if [ "$3" = ha ]; then ha-manager crm-command node-maintenance disable "$1"; fi',
   `if [ "$4" = noout ]; then ${cephBaseArgv.join(' ')} osd unset-group noout "$1"; fi`,
+  `case "$4" in osd.*) ${cephBaseArgv.join(' ')} osd unset-group noout $4;; esac`,
   'if [ -x /usr/sbin/sendmail ]; then printf "Subject: %s is not back (proxroll)\\n\\n%s\\n" "$1" "$said" | /usr/sbin/sendmail root; fi',
   // This line sends the notifications that `writeRebootGuardNotifications` stored before the reboot. curl runs as the user `nobody`,
   // because it parses untrusted network responses.
@@ -77,9 +81,10 @@ export async function removeRebootGuardNotifications(target: HostShell, run: str
   await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', getMessagesPath(run)));
 }
 
-function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout }: RebootGuard, script: string): ShellCommand {
+function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout, nooutOsds }: RebootGuard, script: string): ShellCommand {
   const timer = [`--on-active=${afterS}s`, '--timer-property=AccuracySec=1s', '--collect', '--quiet'];
-  const scriptArguments = [assertNotCliOption(node), run, haMaintenance ? 'ha' : '-', noout ? 'noout' : '-'];
+  const nooutTargets = nooutOsds?.map((id) => `osd.${id}`).join(' ') ?? 'noout';
+  const scriptArguments = [assertNotCliOption(node), run, haMaintenance ? 'ha' : '-', noout ? nooutTargets : '-'];
   return mutatingCommand(
     commandTimeoutsMs.systemd,
     'systemd-run',

@@ -4,7 +4,7 @@
  * a node that does not report its own.
  */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
+import { readCephFacts } from '../clients/ceph/facts.ts';
 import { lockHolderQuery } from '../../../clients/proxmox/cluster/cluster-lock.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';

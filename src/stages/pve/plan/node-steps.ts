@@ -2,6 +2,7 @@
 import type { Config } from '../../../config/schema.ts';
 import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
+import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
 import type { KernelTrial, HostFacts } from '../../../model/cluster/node.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -183,7 +184,7 @@ export function planStepsToRepeatOnResume(
       ? 'its HA maintenance mode was disabled'
       : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
   const drainSteps = why === undefined ? [] : planDrainSteps(name, cluster, why);
-  const hasNoout = ceph.known && ceph.value.kind === 'present' && ceph.value.nooutHosts.includes(name);
+  const hasNoout = ceph.known && ceph.value.kind === 'present' && hasNooutOnNode(ceph.value, name);
   return [
     ...drainSteps.filter((step) => step.kind !== 'maintenance-on' || !isInMaintenance),
     ...after.filter((step) => step.kind === 'guard-on' || (step.kind === 'protect' && !hasNoout)),

@@ -1,27 +1,48 @@
 /** Sets Ceph's `noout` flag for a node while it reboots, so that Ceph does not rebalance its data. */
-import { readCephFacts, osdOkToStopQuery, setCephNoout } from '../../../clients/proxmox/ceph.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { CephFacts } from '../../../model/cluster/cluster-state.ts';
+import { listNooutTargets, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { UnsetNooutStep, SetNooutStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { cephDaemonsQuery } from '../clients/ceph/daemons.ts';
+import { osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
+import { osdMapQuery, osdTreeQuery, setCephNoout, type CephOsdMap } from '../clients/ceph/osd-map.ts';
 
-export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly string[]; wasSet: boolean }> = {
+type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
+
+/** `unflaggedOsds` is present only if the flag is set by OSD id, because no CRUSH bucket with the node's name holds all its OSDs. */
+type BeforeNoout = { osds: readonly string[]; wasSet: boolean; unflaggedOsds?: readonly string[] };
+
+export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
   // We remember whether the flag was already set, because someone else's flag must not be removed afterwards.
   remember: async ({ node }, context) => {
-    const ceph = await readCephStatus(context);
-    return { osds: (ceph.osdsByHost[node] ?? []).map(String), wasSet: ceph.nooutHosts.includes(node) };
+    const shell = getLocalShell(context);
+    const [daemons, buckets, osdMap] = await Promise.all([
+      runQuery(shell, cephDaemonsQuery),
+      runQuery(shell, osdTreeQuery),
+      runQuery(shell, osdMapQuery),
+    ]);
+    const existing = osdMap.osdStates.map(({ id }) => String(id));
+    const osds = daemons.flatMap(({ type, id, host }) => (type === 'osd' && host === node && existing.includes(id) ? [id] : []));
+    if (osds.every((id) => buckets[node]?.includes(Number(id)) === true)) return { osds, wasSet: hasNoout(osdMap, node) };
+    const ownOsds = findNooutChange(node, context)?.osds ?? [];
+    const unflaggedOsds = osds.filter((id) => ownOsds.includes(Number(id)) || !hasNoout(osdMap, `osd.${id}`));
+    return { osds, wasSet: unflaggedOsds.length === 0, unflaggedOsds };
   },
-  run: async ({ node }, { osds, wasSet }, context) => {
-    await assertOsdsSafeToStop(node, osds.map(Number), context);
-    if (wasSet) return;
-    await context.record({ type: 'loan.taken', loan: { kind: 'noout', node } });
-    await setCephNoout(getLocalShell(context), node, 'set');
+  run: async ({ node }, before, context) => {
+    await assertOsdsSafeToStop(node, before.osds.map(Number), context);
+    if (before.wasSet) return;
+    const change = buildNooutChange(node, before);
+    await context.record({ type: 'loan.taken', loan: change });
+    await setCephNoout(getLocalShell(context), listNooutTargets(change), 'set');
   },
-  probe: async ({ node }, _remembered, context) =>
-    (await readCephStatus(context)).nooutHosts.includes(node) ? { yes: true } : { yes: false, seen: `noout is not set for ${node}` },
+  probe: async ({ node }, before, context) => {
+    const osdMap = await runQuery(getLocalShell(context), osdMapQuery);
+    const isSet = listNooutTargets(buildNooutChange(node, before)).every((target) => hasNoout(osdMap, target));
+    return isSet ? { yes: true } : { yes: false, seen: `noout is not set for ${node}` };
+  },
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
     'protect.failed',
@@ -32,20 +53,24 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly str
 
 export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
   run: async ({ node }, _remembered, context) => {
-    if (isNooutSetByRun(node, context)) await setCephNoout(getLocalShell(context), node, 'unset');
+    const change = findNooutChange(node, context);
+    if (change !== undefined) await setCephNoout(getLocalShell(context), listNooutTargets(change), 'unset');
   },
   probe: async ({ node }, _remembered, context) => {
-    if (!isNooutSetByRun(node, context)) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
-    if ((await readCephStatus(context)).nooutHosts.includes(node)) return { yes: false, seen: `noout is still set for ${node}` };
-    await context.record({ type: 'loan.returned', loan: { kind: 'noout', node } });
+    const change = findNooutChange(node, context);
+    if (change === undefined) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
+    const osdMap = await runQuery(getLocalShell(context), osdMapQuery);
+    const targets = listNooutTargets(change);
+    if (targets.some((target) => hasNoout(osdMap, target)))
+      return { yes: false, seen: `noout is still set for ${node}`, next: `ceph osd unset-group noout ${targets.join(' ')}` };
+    await context.record({ type: 'loan.returned', loan: change });
     return { yes: true };
   },
   pollMs: 2000,
-  onTimeout: pauseOnTimeout(
-    'protect.failed',
-    (node) => `could not remove Ceph's noout flag for ${node}`,
-    (node) => `ceph osd unset-group noout ${node}, then: proxroll resume`,
-  ),
+  onTimeout: ({ node }, seen, next = 'check ceph -s') => ({
+    code: 'protect.failed',
+    reason: { what: `could not remove Ceph's noout flag for ${node}`, seen, next: `${next}, then: proxroll resume` },
+  }),
 };
 
 /**
@@ -85,21 +110,14 @@ function buildUnsafeOsdsPause(node: string, why: string): PauseError {
   });
 }
 
-function isNooutSetByRun(node: string, context: RunContext): boolean {
-  return context.state().loans.some((change) => change.kind === 'noout' && change.node === node);
+function findNooutChange(node: string, context: RunContext): NooutChange | undefined {
+  return context.state().loans.find((change): change is NooutChange => change.kind === 'noout' && change.node === node);
 }
 
-/**
- * @throws UnreadableStateError if Ceph does not respond.
- * @throws PauseError if Ceph is no longer configured.
- */
-async function readCephStatus(context: RunContext): Promise<Extract<CephFacts, { kind: 'present' }>> {
-  const ceph = await readCephFacts(getLocalShell(context));
-  if (!ceph.known) throw new UnreadableStateError(ceph.why);
-  if (ceph.value.kind === 'present') return ceph.value;
-  throw new PauseError('protect.failed', {
-    what: 'cannot read the status of Ceph',
-    seen: '/etc/pve/ceph.conf no longer exists',
-    next: 'check ceph -s, then: proxroll resume',
-  });
+function buildNooutChange(node: string, { unflaggedOsds }: BeforeNoout): NooutChange {
+  return { kind: 'noout', node, ...(unflaggedOsds === undefined ? {} : { osds: unflaggedOsds.map(Number) }) };
+}
+
+function hasNoout({ groupFlags }: CephOsdMap, target: string): boolean {
+  return Object.hasOwn(groupFlags, target) && groupFlags[target]?.includes('noout') === true;
 }

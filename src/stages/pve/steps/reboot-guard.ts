@@ -36,6 +36,7 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
         afterS,
         haMaintenance: loans.some((change) => change.kind === 'ha-maintenance' && change.node === node),
         noout: loans.some((change) => change.kind === 'noout' && change.node === node),
+        nooutOsds: loans.flatMap((change) => (change.kind === 'noout' && change.node === node ? [change.osds] : []))[0],
       });
     }
   },

@@ -10,7 +10,8 @@ import { maskNumbersInKernelMessage } from '../clients/boot/kernel-log.ts';
 import { describeZfsPoolProblem, type ZfsHealth } from '../../../model/cluster/node.ts';
 import { mayBeServedByStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import type { CephFacts, HaFacts } from '../../../model/cluster/cluster-state.ts';
+import type { CephFacts } from '../../../model/cluster/ceph.ts';
+import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
 export interface NodeHealthReadings {

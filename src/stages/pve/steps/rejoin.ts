@@ -1,7 +1,7 @@
 /** Waits until a patched node is as healthy as it was before, according to both the node itself and the rest of the cluster. */
 import { isDeepStrictEqual } from 'node:util';
 import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../clients/proxmox/cluster/status-broadcast.ts';
-import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
+import { readCephFacts } from '../clients/ceph/facts.ts';
 import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
 import { clockSynchronisedQuery } from '../../../clients/linux/host.ts';
 import { kernelErrorsQuery } from '../clients/boot/kernel-log.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterResources } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
-import type { CephFacts } from '../../../../src/model/cluster/cluster-state.ts';
+import type { CephFacts } from '../../../../src/model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../../src/model/plan/step.ts';
 import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';

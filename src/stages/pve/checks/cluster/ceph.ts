@@ -1,6 +1,6 @@
 /** Checks that Ceph can tolerate the loss of one host: nothing is degraded or down, and all health codes are known to be harmless. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import type { CephFacts } from '../../../../model/cluster/cluster-state.ts';
+import type { CephFacts } from '../../../../model/cluster/ceph.ts';
 import { compareVersions } from '../../../../model/packages/version.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import {

@@ -5,7 +5,8 @@ import type { TemporaryChange } from '../../../../../src/model/run/temporary-cha
 import type { HostFacts, TaskFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import type { PackageSet } from '../../../../../src/model/packages/package-set.ts';
-import type { CephFacts, QdeviceFacts } from '../../../../../src/model/cluster/cluster-state.ts';
+import type { CephFacts } from '../../../../../src/model/cluster/ceph.ts';
+import type { QdeviceFacts } from '../../../../../src/model/cluster/cluster-state.ts';
 import { harmlessCephCodes } from '../../../../../src/stages/pve/checks/cluster/ceph.ts';
 import { runPreflightChecks } from '../../../../../src/stages/pve/checks/preflight.ts';
 import {

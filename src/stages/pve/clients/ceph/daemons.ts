@@ -1,0 +1,47 @@
+/** Asks Ceph where its daemons run, and which managers and metadata servers are active. */
+import { z } from 'zod';
+import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
+import type { Query } from '../../../../clients/core/query.ts';
+import { cephDaemonTypes, type CephDaemon, type CephFsFacts } from '../../../../model/cluster/ceph.ts';
+import { cephJsonCommand } from './command.ts';
+
+/** A daemon's id becomes a command-line argument and a part of a unit name. */
+const daemonIdSchema = lenientString.refine((id) => /^\w[\w.-]{0,200}$/.test(id));
+const idsByHostSchema = optionalJsonField(z.record(z.string(), z.array(daemonIdSchema)));
+const nodeListSchema = z.object({
+  mon: z.record(z.string(), z.array(daemonIdSchema)),
+  mgr: idsByHostSchema,
+  osd: idsByHostSchema,
+  mds: idsByHostSchema,
+});
+
+/** Lists the daemons with the host name that each of them last reported. The domain is removed, because node names have none. */
+export const cephDaemonsQuery: Query<readonly CephDaemon[]> = jsonQuery(cephJsonCommand('node', 'ls'), nodeListSchema, (byType) =>
+  cephDaemonTypes.flatMap((type) =>
+    Object.entries(byType[type] ?? {}).flatMap(([host, ids]) => ids.map((id) => ({ type, id, host: host.split('.')[0] ?? host }))),
+  ),
+);
+
+/** Returns the name of the active manager, or an empty string if there is none. */
+export const activeCephManagerQuery: Query<string> = jsonQuery(
+  cephJsonCommand('mgr', 'stat'),
+  z.object({ active_name: lenientString }),
+  ({ active_name: name }) => name,
+);
+
+const mdsSchema = z.object({ name: daemonIdSchema, state: z.string() });
+const fsDumpSchema = z.object({
+  standbys: z.array(mdsSchema),
+  filesystems: z.array(
+    z.object({ mdsmap: z.object({ fs_name: lenientString, in: z.array(lenientNumber), info: z.record(z.string(), mdsSchema) }) }),
+  ),
+});
+
+export const cephFsQuery: Query<CephFsFacts> = jsonQuery(cephJsonCommand('fs', 'dump'), fsDumpSchema, ({ standbys, filesystems }) => ({
+  standbys: standbys.map(({ name }) => name).sort(),
+  fileSystems: filesystems.map(({ mdsmap }) => ({
+    name: mdsmap.fs_name,
+    ranks: mdsmap.in.length,
+    servers: Object.values(mdsmap.info).map(({ name, state }) => ({ name, state: state.replace(/^up:/, '') })),
+  })),
+}));
