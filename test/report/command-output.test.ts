@@ -265,7 +265,7 @@ test('the status of a run that was given up must not say that a node still waits
 test('the status of a paused run must say why and what to do next', () => {
   assert.match(
     formatRunStatus(toRunState(untilPaused), at(1600), plain),
-    /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\] at pve\/pve2\/rejoin\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
+    /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\]\n {2}step {3}pve2: waiting for it to rejoin the cluster\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
   );
 });
 

@@ -11,6 +11,7 @@ import { isTransientError } from '../steps/transient-errors.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -85,7 +86,7 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: `${step.id} did not succeed: ${why}`,
+        what: `the step "${formatStepTitle(step.id)}" did not succeed: ${why}`,
         next:
           remaining.length === 0
             ? 'its temporary changes are undone'

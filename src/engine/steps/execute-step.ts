@@ -24,6 +24,7 @@ import {
 import { watchForSlowStepStart } from './slow-start.ts';
 import { getStepLimits, getStepHandler, type StepLimits } from './step-limits.ts';
 import { getPollIntervalMs, sleepUntilRemoteWorkEnds } from './waiting.ts';
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 interface StepExecution {
   readonly step: Step;
@@ -104,7 +105,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
  */
 async function honorControlRequest({ step, traits, context }: StepExecution): Promise<void> {
   const request = await context.readControlRequest();
-  if (request === 'pause') throw createRequestedPause(`the next step is ${step.id}`);
+  if (request === 'pause') throw createRequestedPause(`the next step is "${formatStepTitle(step.id)}"`);
   if (request === 'stop' && traits.restoresNode !== true) throw new CancelRequestedError(`asked to stop before ${step.id}`);
 }
 
@@ -204,7 +205,7 @@ async function readMemoWithRetries(
         wasUnreachable = true;
         slowness.noteFailure(error);
         // The step has not started yet, so a timeout is reported as an unreachable host and not as a failed step.
-        assertReachableAtDeadline(execution, untilMs(), error, `, before ${step.id}`);
+        assertReachableAtDeadline(execution, untilMs(), error, `, before the step "${formatStepTitle(step.id)}"`);
         await sleepOrTimeOut(execution, untilMs(), { seen: error.message });
       }
     }
@@ -250,7 +251,7 @@ async function warnIfUnresponsive(
 }
 
 function formatStepSuffix({ id }: Step): string {
-  return `, in the middle of ${id}`;
+  return `, in the middle of the step "${formatStepTitle(id)}"`;
 }
 
 /**

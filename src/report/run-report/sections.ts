@@ -304,7 +304,7 @@ function buildTimeSection({ shares, lost, beganAtMs, lastAtMs }: RunReport): Rep
     caption: 'Time lost, and why',
     summary: 'Time lost',
     columns: [{ title: 'What' }, { title: 'Why', kind: 'long' }, { title: 'Time', kind: 'figures' }],
-    rows: lost.map(({ what, why, ms }) => [what, why, formatDuration(ms)]),
+    rows: lost.map(({ what, description = what, why, ms }) => [description, why, formatDuration(ms)]),
   };
   return { id: 'time', title: 'Time', tables: [spent, ...omitIfEmpty(losses)] };
 }

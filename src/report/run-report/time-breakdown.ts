@@ -8,6 +8,7 @@ import type { GuestHistory } from './guest-history.ts';
 import { formatStepName } from '../status/results.ts';
 import type { RunTimeSpans, StepTimeSpan } from './time-spans.ts';
 import { getEvacuatedMemoryBytes, computePercentiles, buildStepDurationStats } from '../estimates/step-durations.ts';
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 export interface RunActivityDuration {
   readonly what: string;
@@ -17,6 +18,8 @@ export interface RunActivityDuration {
 /** Describes time that a run lost to a pause, a crash, a retry or an unusually slow step. */
 export interface RunDelay {
   readonly what: string;
+  /** The same in plain words. It is only set if `what` contains a step id. */
+  readonly description?: string;
   readonly why: string;
   readonly ms: number;
 }
@@ -106,7 +109,14 @@ function findRetryDelay({ id, startedAtMs, retries }: StepTimeSpan, pauses: RunT
   const last = retries.at(-1);
   return last === undefined
     ? []
-    : [{ what: `${id} had to be retried`, why: last.detail, ms: getActiveDurationMs(startedAtMs, last.atMs, pauses) }];
+    : [
+        {
+          what: `${id} had to be retried`,
+          description: `${formatStepTitle(id)} had to be retried`,
+          why: last.detail,
+          ms: getActiveDurationMs(startedAtMs, last.atMs, pauses),
+        },
+      ];
 }
 
 function findSlowStepDelay(
@@ -120,9 +130,16 @@ function findSlowStepDelay(
   const typicalMs = findTypicalDurationMs(state, span, steps, earlierRuns);
   const excessMs = typicalMs === undefined ? 0 : tookMs - typicalMs;
   if (typicalMs === undefined || excessMs < Math.max(minSlowdownMs, typicalMs)) return [];
-  const what = span.endedAtMs === undefined ? `${span.id} did not finish` : `${span.id} was slow`;
+  const outcome = span.endedAtMs === undefined ? 'did not finish' : 'was slow';
   const took = span.endedAtMs === undefined ? 'the run waited' : 'it took';
-  return [{ what, why: `${took} ${formatDuration(tookMs)}, usually ${formatDuration(typicalMs)}`, ms: excessMs }];
+  return [
+    {
+      what: `${span.id} ${outcome}`,
+      description: `${formatStepTitle(span.id)} ${outcome}`,
+      why: `${took} ${formatDuration(tookMs)}, usually ${formatDuration(typicalMs)}`,
+      ms: excessMs,
+    },
+  ];
 }
 
 /**

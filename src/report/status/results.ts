@@ -13,6 +13,7 @@ import { isRunOver, type FinishedMachineTurn, type RecordedPause, type RunState 
 import { formatDateTime } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, wasSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -237,7 +238,8 @@ export function listPauseDetails(
   guestsDown: readonly string[],
 ): readonly (readonly [name: string, text: string])[] {
   return [
-    ['what', `${what} [${code}]${step === undefined ? '' : ` at ${step}`}`],
+    ['what', `${what} [${code}]`],
+    ...(step === undefined ? [] : [['step', formatStepTitle(step)] as const]),
     ['since', `${formatDateTime(atMs)}${by === undefined ? '' : `, by ${by}`}`],
     ['seen', seen],
     ['next', next],

@@ -348,6 +348,7 @@ test('a step must be slow only against what was measured', () => {
   assert.deepEqual(report(slow).lost, []);
   const [lost] = report(slow, untilFinished).lost;
   assert.equal(lost?.what, 'pve/pve2/reboot was slow');
+  assert.equal(lost?.description, 'pve2: rebooting was slow');
   assert.equal(lost.why, 'it took 12 min, usually 2 min');
 });
 

@@ -34,6 +34,7 @@ import {
 import { getActiveGuestMoves } from './guest-operation.ts';
 import { GuestMoveRecords, type FailedMoveAttempt } from './guest-records.ts';
 import { pollGuestOperation, type GuestOperationResult } from './operation-result.ts';
+import { formatStepTitle } from '../../../model/plan/step-descriptions.ts';
 
 /** The in-memory state of a drain or return step, kept across the iterations of its polling loop. */
 export interface MigrationStepState<S extends Step = Step> {
@@ -151,11 +152,11 @@ export async function moveGuests(
     if (result.done || now >= deadlineMs) return result;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (error instanceof ShellError && now - lastResponseMs >= silenceMs)
-      throw createUnresponsiveHostPause(error.host, error, `, in the middle of ${step.id}`);
+      throw createUnresponsiveHostPause(error.host, error, `, in the middle of the step "${formatStepTitle(step.id)}"`);
     if (activeWarning === undefined && error !== undefined) {
       const leftMs = Math.min(deadlineMs - now, error instanceof ShellError ? lastResponseMs + silenceMs - now : Number.POSITIVE_INFINITY);
       const warning =
-        createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of ${step.id}`) ??
+        createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of the step "${formatStepTitle(step.id)}"`) ??
         buildStuckWarning(step, result.seen, now - lastResponseMs, leftMs);
       if (warning !== undefined) await context.record(warning);
       activeWarning = warning;

@@ -273,7 +273,9 @@ async function finishMovesAndPause(
   }
   if (drain.pause !== undefined) throw drain.pause;
   const haActivity = await describeHaActivity(step.node, context);
-  throw createRequestedPause(`paused during ${step.id}${haActivity === undefined ? ', with no migration in progress' : `; ${haActivity}`}`);
+  throw createRequestedPause(
+    `paused while evacuating ${step.node}${haActivity === undefined ? ', with no migration in progress' : `; ${haActivity}`}`,
+  );
 }
 
 /**
