@@ -176,7 +176,14 @@ async function dispatchDrainMoves(
     const starting =
       (await detectStartingGuests(node, guests, context)) ?? (await describePendingHaContainerStart(node, observed, context));
     if (starting !== undefined)
-      return { done: false, seen: starting, progress: ['ha-start'], waiting: [], hasIdleGuests: true, hasFreeSlot: true };
+      return {
+        done: false,
+        seen: starting,
+        progress: guests.map((guest) => [guest.vmid, guest.node]),
+        waiting: [],
+        hasIdleGuests: true,
+        hasFreeSlot: true,
+      };
     // The node has rebooted, and the following steps need its current state.
     if (booted.has(node)) await context.refreshClusterState();
     getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
