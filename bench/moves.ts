@@ -1,5 +1,5 @@
 /** Compares the memory migrated during a run on random clusters with the theoretical minimum, and with migrating without a plan. */
-import { findMemoryShortage, computeMinMovedBytes, simulateGreedyMoves } from '../src/stages/pve/placement/solver/bounds.ts';
+import { findMemoryShortage, computeMinMigratedMemoryBytes, simulateGreedyMoves } from '../src/stages/pve/placement/solver/bounds.ts';
 import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
 import { solvePlacementWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
 import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
@@ -28,7 +28,8 @@ function measureExhaustiveSearch(clusters: number): readonly Measurement[] {
     const problem = generateSmallPlacementProblem(new SeededRandom(seed).stream('small clusters'));
     if (findMemoryShortage(problem) !== undefined) continue;
     candidates += 1;
-    if (solvePlacementWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
+    if (solvePlacementWithHeuristics(problem, computeMinMigratedMemoryBytes(problem)).kind !== 'planned')
+      found[solvePlacement(problem).kind] += 1;
   }
   return [
     {
@@ -109,7 +110,7 @@ function tallyCluster(cluster: PlacementProblem, draw: RandomStream, tally: Plac
       .sort((a, b) => a.at - b.at)
       .map(({ item }) => item);
   const naive = simulateGreedyMoves(cluster, shuffled(cluster.turns), shuffled);
-  if (naive.stranded.length === 0) tally.naive.push(naive.movedBytes / computeMinMovedBytes(cluster));
+  if (naive.stranded.length === 0) tally.naive.push(naive.movedBytes / computeMinMigratedMemoryBytes(cluster));
   else {
     tally.naiveStrands += 1;
     if (plan.kind === 'planned') tally.naiveAvoidableStrands += 1;

@@ -1,6 +1,6 @@
 /** Serves the web page from a benchmark's state folder. The arguments are FOLDER and the URL of the login API. */
 import { readFile } from 'node:fs/promises';
-import { createFileStore } from '../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../src/adapters/files/file-store.ts';
 import { createHttpClient } from '../src/adapters/network/http-client.ts';
 import { startWebServer } from '../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../src/adapters/process/system-clock.ts';
@@ -10,7 +10,7 @@ const [, , folder = '', api = ''] = process.argv;
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${folder}/${name}`, 'utf8')));
 const handler = createWebUiRequestHandler({
-  store: createFileStore(`${folder}/state`),
+  store: createFileStateStore(`${folder}/state`),
   http: createHttpClient(),
   clock,
   secret: 'secret',

@@ -10,7 +10,7 @@ import type { WorldSpec } from '../sim/world/spec.ts';
 import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
 import { World } from '../sim/world/world.ts';
 import type { TimeInterval } from './intervals.ts';
-import { allStages } from '../src/stages/index.ts';
+import { patchRunStages } from '../src/stages/index.ts';
 
 export interface TimedShellCall extends ShellCall {
   readonly atMs: number;
@@ -47,7 +47,7 @@ export async function simulateRun(spec: WorldSpec, seed: number, keys: unknown =
     isOver: ({ kind }) => kind !== 'leaving',
     main: (ports) =>
       startOrResumeRun(
-        { ports, config, version: 'bench', stages: allStages },
+        { ports, config, version: 'bench', stages: patchRunStages },
         {
           only: [],
           trigger: { kind: 'operator' },

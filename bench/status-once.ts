@@ -1,9 +1,9 @@
 /** Reads the stored runs as `proxroll status` does, in a separate process so that it can be measured. The argument is the state folder. */
-import { createFileStore } from '../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../src/adapters/files/file-store.ts';
 import { formatRunStatus } from '../src/report/status/status.ts';
 import { readEarlierRuns, readLatestAndUnfinishedRuns } from '../src/engine/journal/stored-runs.ts';
 
-const store = createFileStore(process.argv[2] ?? '');
+const store = createFileStateStore(process.argv[2] ?? '');
 const newest = (await readLatestAndUnfinishedRuns(store)).at(-1);
 if (newest?.readable !== true) throw new Error('the state folder contains no readable run');
 const { state } = newest;

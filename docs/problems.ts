@@ -1,7 +1,7 @@
 /** Generates `docs/problems.md`, which lists every check, pause and exit code with the text that `proxroll explain` prints. */
 import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
 import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
-import { getExplanationsByCode } from '../src/cli/commands/explain.ts';
+import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import type { ProblemCodeExplanation } from '../src/model/run/finding.ts';
 import type { PauseCode } from '../src/model/run/pause.ts';
 import { markup, type SafeHtml } from '../src/report/html/markup.ts';
@@ -90,7 +90,7 @@ ${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(fix)}</p>\n`]}${mo
 <header><h1>Problems and fixes</h1>
 <p>Commands are for a shell on the node that proxroll runs on, unless another one is named. <code>proxroll status</code> says what happened and what to do next.</p></header>
 <main>
-${[...getExplanationsByCode()].map(entry)}</main>
+${[...getProblemExplanationsByCode()].map(entry)}</main>
 </body>
 </html>
 `.source;

@@ -1,19 +1,19 @@
 /** Wires the real adapters together. This file is loaded only when a command works on the cluster. */
 import { existsSync } from 'node:fs';
 import { createClusterShell } from './adapters/shell/cluster-shell.ts';
-import { createFileStore } from './adapters/files/file-store.ts';
+import { createFileStateStore } from './adapters/files/file-store.ts';
 import { createGuestShell } from './adapters/shell/guest-shell.ts';
 import { createLocalShell } from './adapters/shell/local-shell.ts';
 import { readTrustedCertFingerprint, getMachineHostKeyFiles, getSshPrivateKeyPath } from './adapters/ssh/machine-keys.ts';
 import { serveMetrics, writeMetricsTextfile } from './adapters/network/metrics-export.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
-import { createNetworkClient } from './adapters/network/tcp-dns-client.ts';
+import { createNetworkProbeClient } from './adapters/network/tcp-dns-client.ts';
 import { clusterPrivateKeyFiles } from './adapters/ssh/ssh-connection.ts';
 import { createMachineSshShell, createSshShell } from './adapters/ssh/ssh-shell.ts';
 import { createSystemRandom } from './adapters/process/system-clock.ts';
 import { createSystemdStatusReporter } from './adapters/systemd/status.ts';
 import { startWatchdogPings } from './adapters/systemd/watchdog.ts';
-import type { CliActions, GlobalCliOptions, CliConnectionScope } from './cli/interfaces.ts';
+import type { CliActions, GlobalCliOptions, CliRequiredAccess } from './cli/interfaces.ts';
 import { formatSecretProblem, type NotificationReceiverSet } from './cli/actions/loaded-receivers.ts';
 import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } from './cli/errors.ts';
 import { combineRunListeners, createNotificationListener } from './cli/actions/run-listeners.ts';
@@ -24,14 +24,14 @@ import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
-import { createBugLogger, createCommandLogger } from './logging/debug-log.ts';
+import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournald } from './logging/journald.ts';
 import { createLogger, type Logger } from './logging/logger.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import type { Clock } from './ports/clock.ts';
 import { buildNodeDownAlertCurlConfig } from './notifications/delivery.ts';
 import type { Runtime } from './engine/runtime.ts';
-import { allStages } from './stages/index.ts';
+import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
 
 interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
@@ -49,7 +49,7 @@ interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
 export async function connect(
   globals: GlobalCliOptions,
   config: Config,
-  scope: CliConnectionScope,
+  scope: CliRequiredAccess,
   loaded: NotificationReceiverSet,
   { version, clock, caller, stateFolder, keyFolder }: ConnectOptions,
 ): Promise<CliActions> {
@@ -87,17 +87,17 @@ export async function connect(
   const notifyStatus = createSystemdStatusReporter(systemd);
   // Child processes inherit the service's environment, but the watchdog only monitors the main process.
   if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
-  const store = createFileStore(stateFolder, (name) => log.error({ lock: name }, 'lost the lock on the state directory'));
+  const store = createFileStateStore(stateFolder, (name) => log.error({ lock: name }, 'lost the lock on the state directory'));
   const http = createHttpClient((origin) => readTrustedCertFingerprint(keyFolder, origin));
   const runtime: Runtime = {
-    ports: { shell, http, net: createNetworkClient(random), clock, random, store },
+    ports: { shell, http, net: createNetworkProbeClient(random), clock, random, store },
     config,
     logins: loaded.logins,
     sessions: new Map(),
     ...(globals.renew === true ? { renew: true } : {}),
     version,
-    stages: allStages,
-    onBug: createBugLogger(log),
+    stages: patchRunStages,
+    onBug: createUnexpectedErrorLogger(log),
     ...(loaded.receivers.length === 0
       ? {}
       : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(loaded.receivers, state, peer, waitedMs) }),

@@ -5,7 +5,7 @@ import { readFileUpTo } from './adapters/files/bounded-file.ts';
 import { identifyInvokingUser, wasStartedByTimer } from './adapters/process/caller.ts';
 import { readFirstLine } from './adapters/network/line-socket.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
-import { runSecretCommand } from './adapters/process/secret-command.ts';
+import { readSecretFromCommand } from './adapters/process/secret-command.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
 import { promptUser, createTerminalOutput } from './adapters/process/terminal.ts';
 import type { CliEnvironment } from './cli/interfaces.ts';
@@ -18,7 +18,7 @@ import type { Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { createRedactor } from './model/text/redact.ts';
-import { encodeToMatchFile, decodeTextFile } from './model/text/encoding.ts';
+import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
 import { verifyLogin } from './web/auth/login.ts';
 
 /** The build defines this constant. It is missing when proxroll runs from source. */
@@ -81,7 +81,7 @@ const environment: CliEnvironment = {
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactSecrets(text)),
   appendText: async (file, text) =>
-    appendFile(file, encodeToMatchFile(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
+    appendFile(file, encodeTextInFileEncoding(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   page: {
     serve: async () => void (await import('./page-main.ts')),
@@ -121,7 +121,7 @@ async function loadReceivers(config: Config): Promise<NotificationReceiverSet> {
     env: (name) => process.env[name],
     credentialsFolder: process.env['CREDENTIALS_DIRECTORY'],
     read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
-    run: runSecretCommand,
+    run: readSecretFromCommand,
   });
   const loaded = createNotificationReceiverSet(
     secrets,

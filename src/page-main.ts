@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { createFileStore } from './adapters/files/file-store.ts';
+import { createFileStateStore } from './adapters/files/file-store.ts';
 import { requestOverUnixSocket } from './adapters/network/line-socket.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
 import { startWebServer } from './adapters/network/web-server.ts';
@@ -38,7 +38,7 @@ const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${certificateFolder}/${name}`, 'utf8')));
 if (key === undefined || cert === undefined) throw new Error('there is no certificate');
 const requestHandler = createWebUiRequestHandler({
-  store: createFileStore(stateFolder),
+  store: createFileStateStore(stateFolder),
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),

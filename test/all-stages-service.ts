@@ -5,14 +5,14 @@
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { stringify } from 'yaml';
-import type { SecretSourceAccess } from '../src/config/secrets.ts';
+import type { SecretSourceReader } from '../src/config/secrets.ts';
 import { simulatedUnifiKey } from '../sim/services/unifi-controller.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 
 export async function createAllStagesService(): Promise<SimulatedProgram> {
   const { world, ownNode, config } = parseScenario(readFileSync(new URL('household.yaml', import.meta.url), 'utf8'), 'household.yaml');
-  const places: SecretSourceAccess = {
+  const places: SecretSourceReader = {
     env: () => simulatedUnifiKey,
     credentialsFolder: undefined,
     run: () => Promise.reject(new Error('no programs here')),

@@ -5,7 +5,7 @@
 import { installKeyPairScript } from '../src/stages/certificates/clients/key-files.ts';
 import { scheduleReboot } from '../src/clients/linux/systemd.ts';
 import type { Config } from '../src/config/schema.ts';
-import type { StepRecoveryData } from '../src/model/run/event.ts';
+import type { StepCrashRecoveryData } from '../src/model/run/event.ts';
 import type { Step } from '../src/model/plan/step.ts';
 import type { CommandResult, Argv, ShellCommand, Host, Shell } from '../src/ports/shell.ts';
 import type { Ports } from '../src/ports/ports.ts';
@@ -596,7 +596,7 @@ config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }`;
 }
 
 /** Wraps a step handler so that it uses a different configuration from the rest of the run. */
-function withConfig<S extends Step, R extends StepRecoveryData>(
+function withConfig<S extends Step, R extends StepCrashRecoveryData>(
   real: StepHandler<S, R>,
   other: (config: Config) => Partial<Config>,
 ): StepHandler<S, R> {

@@ -4,8 +4,8 @@
  */
 import { formatDuration } from '../../src/model/text/format.ts';
 import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step.ts';
-import { getStepLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { getConfiguredWindowStatus } from '../../src/engine/safety/time-left.ts';
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
 import type { RunHistory } from './history.ts';
@@ -35,7 +35,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
     if (sinceMs === undefined || planned === undefined) return undefined;
     const rejoins = facts.filter((fact) => fact.event.type === 'node.rejoined' && fact.atMs >= sinceMs && fact.atMs <= atMs).length;
     const allowedMs =
-      getStepLimits(getStepHandler(planned, allStages).traits, config).deadlineMs +
+      getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +
       (planned.kind === 'rejoin' ? getStartupDelaysMs(world, rejoins) : 0);
     return atMs - sinceMs > allowedMs

@@ -1,6 +1,6 @@
 /** Checks that a finished run reports everything that is down, because nobody would otherwise look for it. */
 import type { RunHistory, TimedJournalEvent } from './history.ts';
-import type { EventPayload } from '../../src/model/run/event.ts';
+import type { RunEventPayload } from '../../src/model/run/event.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
@@ -24,7 +24,7 @@ function findUnreportedOutage(
   { facts, world }: RunHistory,
   end: TimedJournalEvent,
   before: readonly TimedJournalEvent[],
-  { left, after }: EventPayload<'run.finished'>,
+  { left, after }: RunEventPayload<'run.finished'>,
 ): string | undefined {
   const patched = before.flatMap(({ event }) => (event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.node] : []));
   const ours = new Set(

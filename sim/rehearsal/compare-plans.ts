@@ -7,7 +7,7 @@ import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
 import { buildFullPlan } from '../../src/engine/lifecycle/run-stages.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { buildSimulatedLogins } from '../services/unifi-controller.ts';
 import { SimHttp } from '../runtime/http.ts';
 import { createSimHttpRouter, createSimNet } from '../runtime/net.ts';
@@ -43,7 +43,7 @@ export async function planSimulatedCluster(
   const snapshot = await clock.drive(discoverCluster({ ports, config }));
   const plan = await clock.drive(
     buildFullPlan(
-      { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages: allStages },
+      { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages: patchRunStages },
       snapshot,
       [],
     ),

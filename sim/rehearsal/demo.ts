@@ -9,7 +9,7 @@ import { SeededRandom } from '../runtime/random.ts';
 import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { fiveNodeWorld } from '../world/presets.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 
 export interface DemoWatcher {
   showEntry(entry: JournalEntry, state: RunState): void;
@@ -53,7 +53,7 @@ async function runOnce({ seed, speed, version }: DemoOptions, watcher: DemoWatch
     ownNode: 'pve1',
     main: (ports) =>
       startOrResumeRun(
-        { ports, config, version, stages: allStages },
+        { ports, config, version, stages: patchRunStages },
         {
           only: [],
           trigger: { kind: 'operator' },

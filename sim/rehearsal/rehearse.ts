@@ -6,7 +6,7 @@ import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import type { RehearsalEnd, RehearsalProgress, RehearsalReport, RehearsalResult } from '../../src/model/run/rehearsal.ts';
+import type { RehearsalOutcome, RehearsalProgress, RehearsalReport, RehearsalResult } from '../../src/model/run/rehearsal.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { evacuationNeedsTargetNode } from '../../src/model/guests/evacuation-method.ts';
 import { getNextWindowOpeningMs } from '../../src/engine/safety/time-left.ts';
@@ -184,7 +184,7 @@ function getReportTimes(
  * A saved scenario has neither maintenance windows nor the real cluster's findings, so an outcome that depends on them is
  * simulated again.
  */
-async function getReplayedEnd(end: RehearsalEnd, scenarioWithFaults: Scenario, version: string): Promise<RehearsalEnd> {
+async function getReplayedEnd(end: RehearsalOutcome, scenarioWithFaults: Scenario, version: string): Promise<RehearsalOutcome> {
   if (end.kind !== 'blocked' && !(end.kind === 'paused' && end.code === 'window.closed')) return end;
   const { rehearsed } = await simulateRun(
     { ...scenarioWithFaults, config: { ...scenarioWithFaults.config, windows: [] } },

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { configSchema, type Config } from '../../src/config/schema.ts';
-import type { RehearsalEnd } from '../../src/model/run/rehearsal.ts';
+import type { RehearsalOutcome } from '../../src/model/run/rehearsal.ts';
 import type { RequestedFault } from './fail-option.ts';
 import type { ScenarioExpectations, Scenario } from '../scenario/scenario.ts';
 import { serializeWorldSpec } from '../scenario/yaml/serialize-world.ts';
@@ -11,7 +11,7 @@ export interface RehearsalToSave {
   readonly scenario: Scenario;
   readonly config: Config;
   readonly requestedFaults: readonly RequestedFault[];
-  readonly end: RehearsalEnd;
+  readonly end: RehearsalOutcome;
   /** The time at which the real cluster was discovered, in milliseconds since the epoch. */
   readonly takenAtMs: number;
   readonly missing: readonly string[];
@@ -68,7 +68,7 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function buildExpectations(end: RehearsalEnd): ScenarioExpectations {
+function buildExpectations(end: RehearsalOutcome): ScenarioExpectations {
   switch (end.kind) {
     case 'paused':
       return { run: 'paused', pause: end.code };

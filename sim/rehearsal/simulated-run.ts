@@ -6,8 +6,8 @@ import type {
   RehearsalTranscriptLine,
   ClusterSpareCapacity,
   RehearsalResult,
-  RehearsalEnd,
-  NodeTurnTiming,
+  RehearsalOutcome,
+  SimulatedNodePatchTiming,
 } from '../../src/model/run/rehearsal.ts';
 import { isEmptyPlan } from '../../src/model/plan/plan.ts';
 import { isRedundantLogEvent, formatRunEvent } from '../../src/logging/run-log.ts';
@@ -26,7 +26,7 @@ import { prepareRunTrigger } from '../scenario/run-trigger.ts';
 import type { AgentExit } from '../scenario/runner-types.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { World } from '../world/world.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;
@@ -68,7 +68,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
   let blocking: readonly Finding[] = [];
   let state: RunState | undefined;
   let world: World | undefined;
-  let afterwards: RehearsalEnd | undefined;
+  let afterwards: RehearsalOutcome | undefined;
 
   const main: AgentMain = (ports, processContext) =>
     new Promise<AgentExit>((resolve, reject) => {
@@ -89,7 +89,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         logins: buildSimulatedLogins(config),
         sessions: new Map(),
         version: options.version,
-        stages: allStages,
+        stages: patchRunStages,
         onBug: rethrowMachineBug,
       };
       prepareRunTrigger(runtime, processContext, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))
@@ -160,7 +160,7 @@ function toRehearsalEnd(
   ownNode: string,
   state: RunState | undefined,
   findings: readonly Finding[],
-): RehearsalEnd {
+): RehearsalOutcome {
   switch (ending.kind) {
     case 'finished':
       return state?.plan !== undefined && isEmptyPlan(state.plan) ? { kind: 'nothing-to-do' } : { kind: 'finished' };
@@ -187,7 +187,7 @@ function toRehearsalEnd(
 }
 
 /** Runs the checks for the next turn. As in a real run, blocking findings are checked once more after a delay. */
-async function checkNextTurn(node: string, runtime: Runtime): Promise<RehearsalEnd> {
+async function checkNextTurn(node: string, runtime: Runtime): Promise<RehearsalOutcome> {
   // By now the lock is released and all temporary changes are reverted.
   const runChecks = async (): Promise<readonly Finding[]> =>
     runPreflightChecks(await discoverCluster(runtime), runtime.config, { when: 'start', only: [node] }).filter(isBlockingFinding);
@@ -226,7 +226,7 @@ function measureRebootMargin(event: RunEvent, state: RunState, world: World): Cl
   };
 }
 
-function listTurns(state: RunState): readonly NodeTurnTiming[] {
+function listTurns(state: RunState): readonly SimulatedNodePatchTiming[] {
   return state.nodesDone.flatMap(({ node, atMs }) => {
     const began = [...state.steps.values()].flatMap((step) =>
       step.step.node === node && step.status !== 'waiting' && !sharedStepKinds.includes(step.step.kind) ? [step.startedAtMs] : [],

@@ -5,7 +5,7 @@
 import type { Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Plan, NodePlan } from '../../src/model/plan/plan.ts';
-import type { FaultOutcome, RehearsalProgress, SingleFaultResults } from '../../src/model/run/rehearsal.ts';
+import type { InjectedFaultOutcome, RehearsalProgress, FaultInjectionResults } from '../../src/model/run/rehearsal.ts';
 import type { StepId } from '../../src/model/plan/step.ts';
 import { pluralize } from '../../src/model/text/format.ts';
 import { CallReplayCache } from '../runtime/replay-cache.ts';
@@ -58,7 +58,7 @@ export async function rehearseEverySingleFault(
   worlds: TurnStateRecorder,
   options: TurnOptions,
   onProgress: (part: RehearsalProgress) => void,
-): Promise<SingleFaultResults> {
+): Promise<FaultInjectionResults> {
   const turns = plan.tracks.flatMap((track, index): readonly Turn[] => {
     const world = worlds.byNode.get(track.node);
     if (world === undefined) return [];
@@ -90,7 +90,7 @@ export async function rehearseEverySingleFault(
     onProgress({ of: 'faults', done, all, share: done / all });
     done++;
   };
-  const outcomes: FaultOutcome[] = [];
+  const outcomes: InjectedFaultOutcome[] = [];
   for (const selected of chosen) outcomes.push(...(await rehearseTurn(selected, scenario, worlds, options, onFault)));
   const unreached = plan.tracks.map((track) => track.node).filter((node) => !worlds.byNode.has(node));
   return { outcomes, sampled: [...describeRepresentativeNodes(chosen), ...describeGuestKinds(chosen)], unreached };
@@ -130,7 +130,7 @@ async function rehearseTurn(
   worlds: TurnStateRecorder,
   options: TurnOptions,
   onFault: () => void,
-): Promise<readonly FaultOutcome[]> {
+): Promise<readonly InjectedFaultOutcome[]> {
   const { track, sample, next } = chosen.turn;
   const faults = listTurnFaults(chosen);
   if (faults.length === 0) return [];
@@ -142,7 +142,7 @@ async function rehearseTurn(
     config,
   );
   const targets: FaultTargets = { world: reduced.world, ownNode: reduced.ownNode, config, snapshot, plan };
-  const outcomes: FaultOutcome[] = [];
+  const outcomes: InjectedFaultOutcome[] = [];
   const replayCache = new CallReplayCache();
   for (const fault of faults) {
     onFault();

@@ -1,9 +1,9 @@
 /** Lists the faults that can occur at each step of a node's turn, in the syntax of `--fail`. */
 import type { NodePlan } from '../../src/model/plan/plan.ts';
-import type { FaultOutcome } from '../../src/model/run/rehearsal.ts';
+import type { InjectedFaultOutcome } from '../../src/model/run/rehearsal.ts';
 import type { GuestKindSample } from './sample-guests.ts';
 
-export type FaultToTry = Pick<FaultOutcome, 'words' | 'who' | 'fault' | 'struck' | 'node' | 'step'>;
+export type FaultToTry = Pick<InjectedFaultOutcome, 'words' | 'who' | 'fault' | 'struck' | 'node' | 'step'>;
 
 /** The other nodes that are made to fail while a node reboots: the one that runs proxroll and one more. */
 export interface FaultPeerNodes {

@@ -3,11 +3,11 @@
  * when the process dies.
  */
 import { HttpRequestError, getUrlOrigin } from '../../src/ports/http.ts';
-import type { Http, HttpRequest } from '../../src/ports/http.ts';
+import type { HttpClient, HttpRequest } from '../../src/ports/http.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from './shell.ts';
 import { hangForever } from './store.ts';
 
-export function wrapHttpWithHooks(inner: Http, hooks: readonly ShellHooks[], isAlive: () => boolean): Http {
+export function wrapHttpWithHooks(inner: HttpClient, hooks: readonly ShellHooks[], isAlive: () => boolean): HttpClient {
   let calls = 0;
   const findVerdict = (consult: (hook: ShellHooks) => ShellHookVerdict | undefined): ShellHookVerdict | undefined => {
     for (const hook of hooks) {

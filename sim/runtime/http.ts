@@ -1,6 +1,6 @@
 /** The simulated HTTP client. It routes requests to services by origin and can inject network faults. */
 import { HttpRequestError, getUrlOrigin } from '../../src/ports/http.ts';
-import type { Http, HttpResponse, HttpErrorKind, HttpRequest } from '../../src/ports/http.ts';
+import type { HttpClient, HttpResponse, HttpErrorKind, HttpRequest } from '../../src/ports/http.ts';
 import type { SimTimers } from './timers.ts';
 
 /** Handles the requests to one origin (scheme, host and port). */
@@ -9,7 +9,7 @@ export type SimHttpService = (request: HttpRequest, nowMs: number) => HttpRespon
 /** Replaces the normal outcome of one request. `no-answer` is reported when the request's deadline has passed. */
 export type HttpFault = { readonly fails: HttpErrorKind } | { readonly answers: HttpResponse };
 
-export class SimHttp implements Http {
+export class SimHttp implements HttpClient {
   /** Every request in the order it was sent, whether or not it arrived. */
   readonly sent: { readonly atMs: number; readonly request: HttpRequest }[] = [];
   readonly #timers: SimTimers;

@@ -11,7 +11,7 @@ import {
   type Host,
   type Shell,
   type ShellErrorKind,
-  type GuestAccessViaNode,
+  type GuestExecRoute,
 } from '../../src/ports/shell.ts';
 import { getCommandLatencyMs } from './latency.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -205,7 +205,7 @@ function consultHooks(
 export function explainGuestUnreachable(
   world: World,
   node: string,
-  { kind, vmid }: Omit<GuestAccessViaNode, 'node'>,
+  { kind, vmid }: Omit<GuestExecRoute, 'node'>,
   ssh?: Host['ssh'],
 ): string | undefined {
   const guest = world.guests.find(vmid);
@@ -216,7 +216,7 @@ export function explainGuestUnreachable(
   return undefined;
 }
 
-function enterGuest(world: World, node: SimNode, through: GuestAccessViaNode, ssh: Host['ssh']): SimNode | string {
+function enterGuest(world: World, node: SimNode, through: GuestExecRoute, ssh: Host['ssh']): SimNode | string {
   const { kind, vmid } = through;
   const noAccessMessage = kind === 'lxc' ? `lxc-attach: ${vmid}: no shell in it` : 'QEMU guest agent is not running';
   const guest = world.guests.find(vmid);

@@ -1,5 +1,5 @@
 /** Parses the `when` of a scenario action. A fault is always tied to an event of the world or the run, never to a guessed time. */
-import { traitsByStepKind } from '../../src/model/plan/step-traits.ts';
+import { propertiesByStepKind } from '../../src/model/plan/step-traits.ts';
 import type { WorldEvent } from '../world/events.ts';
 
 /** The moment `afterMs` after the event that `of` describes. */
@@ -89,7 +89,7 @@ const phrases: readonly PhraseParser[] = [
 
 /** Steps that apply to all nodes use `cluster` as their node name. */
 const nodeStepPattern = new RegExp(
-  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(traitsByStepKind).join('|')}) (?:started|retried|done)$`,
+  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(propertiesByStepKind).join('|')}) (?:started|retried|done)$`,
 );
 /** This matches steps of guests and other machines, whose names may contain spaces. */
 const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;
@@ -105,7 +105,7 @@ export function formatTriggerExamples(): string {
     'machines/nas/close done',
     '+10m after run paused',
   ];
-  return `${examples.map((example) => `'${example}'`).join(', ')}; the steps are ${Object.keys(traitsByStepKind).join(', ')}`;
+  return `${examples.map((example) => `'${example}'`).join(', ')}; the steps are ${Object.keys(propertiesByStepKind).join(', ')}`;
 }
 
 /** Parses a trigger phrase. Returns `undefined` if it is not recognised. */

@@ -8,7 +8,11 @@ import { CommandRefusedError } from './errors.ts';
  * @param expected Describes the expected file for the error message, such as `a file written by --save`.
  * @throws CommandRefusedError if the file cannot be read.
  */
-export async function readFileArgument({ readText }: Pick<CliEnvironment, 'readText'>, file: string, expected: string): Promise<string> {
+export async function readFileNamedOnCommandLine(
+  { readText }: Pick<CliEnvironment, 'readText'>,
+  file: string,
+  expected: string,
+): Promise<string> {
   try {
     return await readText(file);
   } catch (error) {
@@ -17,7 +21,7 @@ export async function readFileArgument({ readText }: Pick<CliEnvironment, 'readT
 }
 
 /** Calls `write`, and turns a file system error into a `CommandRefusedError` that names the file. */
-export async function writeFileArgument(file: string, write: () => Promise<void>): Promise<void> {
+export async function writeFileNamedOnCommandLine(file: string, write: () => Promise<void>): Promise<void> {
   try {
     await write();
   } catch (error) {

@@ -7,8 +7,8 @@ import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { Finding } from '../model/run/finding.ts';
 import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold.ts';
-import type { ListedGuest } from '../model/guests/guest.ts';
-import type { HoldFacts } from '../model/cluster/node.ts';
+import type { GuestListRow } from '../model/guests/guest.ts';
+import type { HoldFileContents } from '../model/cluster/node.ts';
 import type { PackageChangeWithChangelog } from '../model/plan/package-changes.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
@@ -71,7 +71,7 @@ export interface CliEnvironment {
    *
    * @throws CommandRefusedError if the user is not root, or if Proxmox VE is missing or too old.
    */
-  connect(globals: GlobalCliOptions, config: Config, scope: CliConnectionScope): Promise<CliActions>;
+  connect(globals: GlobalCliOptions, config: Config, scope: CliRequiredAccess): Promise<CliActions>;
   /** Reads a text file, and rejects with a Node.js system error if that fails. */
   readText(file: string): Promise<string>;
   /** Creates or overwrites a text file, and rejects with a Node.js system error if that fails. */
@@ -81,12 +81,12 @@ export interface CliEnvironment {
   /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
   /** Hooks for the two web UI processes: the web server, and the root helper that performs the requested actions. */
-  readonly page: WebUiProcessHooks;
+  readonly page: WebUiProcessDependencies;
   /** Performs a whole run on a simulated cluster and displays it in the `watcher` view, slowly enough for a person to follow. */
   demo(options: DemoOptions, watcher: RunView): Promise<RunCommandOutcome>;
 }
 
-export interface WebUiProcessHooks {
+export interface WebUiProcessDependencies {
   /** Serves the web page until no browser has used it for a while. */
   serve(): Promise<void>;
   /** Reads the first line of stdin. */
@@ -99,7 +99,7 @@ export interface WebUiProcessHooks {
  * Says what a CLI command needs access to. With `cluster`, the Proxmox VE tools must work. With `records`, only the files that runs have
  * saved on this node are needed, so the command still works if a failed upgrade has broken those tools.
  */
-export type CliConnectionScope = 'cluster' | 'records';
+export type CliRequiredAccess = 'cluster' | 'records';
 
 export interface DemoOptions {
   readonly seed: number;
@@ -222,7 +222,7 @@ export interface CliActions {
    *
    * @throws CommandRefusedError if the node does not exist.
    */
-  readHoldFiles(node: string | undefined): Promise<readonly HoldFacts[]>;
+  readHoldFiles(node: string | undefined): Promise<readonly HoldFileContents[]>;
   /**
    * Removes the hold file that `hold` writes.
    *
@@ -230,7 +230,7 @@ export interface CliActions {
    */
   unhold(node: string | undefined): Promise<void>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
-  guests(vmids: readonly number[]): Promise<readonly ListedGuest[]>;
+  guests(vmids: readonly number[]): Promise<readonly GuestListRow[]>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */

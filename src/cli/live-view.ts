@@ -5,7 +5,7 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { formatTimeWithSeconds } from '../report/terminal/time-format.ts';
 import { renderLiveViewFrame } from '../report/status/live-frame.ts';
 import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
-import { formatExpectedEnd, computeRunProgress, formatRunProgress } from '../report/status/progress.ts';
+import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress } from '../report/status/progress.ts';
 import { createColourizer, type Terminal } from '../report/terminal/terminal.ts';
 import { formatRunLogLines } from '../logging/run-log.ts';
 
@@ -25,7 +25,7 @@ export function createPlainLogView(terminal: Terminal, debug: boolean): RunView 
       if (event.type !== 'node.done') return;
       const progress = computeRunProgress(state, buildMachineStatusRows(state), at, earlierRuns);
       if (progress.nodesDone < progress.nodes)
-        terminal.write(`${formatTimeWithSeconds(at)}  ${formatRunProgress(progress)}; ${formatExpectedEnd(progress)}\n`);
+        terminal.write(`${formatTimeWithSeconds(at)}  ${formatRunProgress(progress)}; ${formatEstimatedRunEndTime(progress)}\n`);
     },
     setEarlierRuns: (runs) => {
       earlierRuns = runs;

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 
 /** These options limit what a plan or a run covers. */
-export interface RunScopeOptions {
+export interface NodeAndStageFilterOptions {
   readonly node?: readonly string[];
   readonly stage?: readonly string[];
   readonly rebootOnly?: true;

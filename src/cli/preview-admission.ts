@@ -1,5 +1,5 @@
 /** Predicts whether a manually requested run would be allowed to start. The service repeats this check once it holds the cluster lock. */
-import { admitRun, type AdmissionVerdict } from '../gates/admission.ts';
+import { admitRun, type RunAdmissionVerdict } from '../gates/admission.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { CliActions, PlanResult } from './interfaces.ts';
 import type { CliSession } from './session.ts';
@@ -10,12 +10,12 @@ import type { CliSession } from './session.ts';
  *
  * @param digest - The digest of the plan that the operator asked for, if any.
  */
-export async function previewAdmission(
+export async function predictWhetherRunMayStart(
   session: CliSession,
   actions: CliActions,
   digest: string | undefined,
   { findings, plan }: Pick<PlanResult, 'findings' | 'plan'>,
-): Promise<AdmissionVerdict> {
+): Promise<RunAdmissionVerdict> {
   const trigger = { kind: 'operator', ...omitUndefined({ plan: digest }) } as const;
   const requestedPlan = digest === undefined ? undefined : await actions.readSavedPlan(digest);
   return admitRun({ trigger, config: await session.config(), findings, plan, requestedPlan });

@@ -3,23 +3,23 @@ import { Command, CommanderError, Help } from 'commander';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { CliEnvironment } from './interfaces.ts';
 import { addApproveCommand } from './commands/approve.ts';
-import { addBundleCommand } from './commands/bundle.ts';
+import { addSupportBundleCliCommand } from './commands/bundle.ts';
 import { addCheckCommand } from './commands/check.ts';
 import { addConfigCommand } from './commands/config.ts';
 import { addCancelCommands, addPauseAndStopCommands } from './commands/run-control.ts';
 import { addDemoCommand } from './commands/demo.ts';
-import { addDevicesCommand } from './commands/devices.ts';
+import { addUnifiDevicesCliCommand } from './commands/devices.ts';
 import { explainError, formatCliError } from './error-messages.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { addExplainCommand } from './commands/explain.ts';
 import { addGuestsCommand } from './commands/guests.ts';
 import { addHistoryCommand } from './commands/history.ts';
 import { addHoldCommands } from './commands/hold.ts';
-import { addKeyAndTrustCommands } from './commands/key-and-trust.ts';
-import { addLoansCommand } from './commands/loans.ts';
+import { addSshKeyAndTrustCliCommands } from './commands/key-and-trust.ts';
+import { addTemporaryChangesCliCommand } from './commands/loans.ts';
 import { addMetricsCommand } from './commands/metrics.ts';
 import { addNotifyCommand } from './commands/notify.ts';
-import { addPageCommand } from './commands/page.ts';
+import { addWebUiCliCommand } from './commands/page.ts';
 import { addPlanCommand } from './commands/plan.ts';
 import { addRehearseCommand } from './commands/rehearse.ts';
 import { addReportCommand } from './commands/report.ts';
@@ -27,7 +27,7 @@ import { addResumeCommand } from './commands/resume.ts';
 import { addRunCommand } from './commands/run.ts';
 import { CliSession } from './session.ts';
 import { addStatusCommand } from './commands/status.ts';
-import { addWhyNotCommand } from './commands/why-not.ts';
+import { addExplainSkipsCliCommand } from './commands/why-not.ts';
 
 const exitCodes = Object.entries(Exit)
   .map(([word, code]) => `${code} ${word}`)
@@ -80,7 +80,7 @@ export function buildCliProgram(session: CliSession): Command {
     addCheckCommand,
     addPlanCommand,
     addApproveCommand,
-    addWhyNotCommand,
+    addExplainSkipsCliCommand,
     addExplainCommand,
     addRunCommand,
     addStatusCommand,
@@ -90,12 +90,12 @@ export function buildCliProgram(session: CliSession): Command {
     addCancelCommands,
     addHoldCommands,
     addGuestsCommand,
-    addDevicesCommand,
-    addKeyAndTrustCommands,
+    addUnifiDevicesCliCommand,
+    addSshKeyAndTrustCliCommands,
     addHistoryCommand,
-    addPageCommand,
-    addBundleCommand,
-    addLoansCommand,
+    addWebUiCliCommand,
+    addSupportBundleCliCommand,
+    addTemporaryChangesCliCommand,
     addConfigCommand,
     addNotifyCommand,
     addMetricsCommand,

@@ -3,8 +3,8 @@ import { pluralize } from '../model/text/format.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
-import { isUpToDate, type Plan } from '../model/plan/plan.ts';
-import { formatTimerWaitingForBlockers } from '../report/status/last-start.ts';
+import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { formatScheduledRunWaitMessage } from '../report/status/last-start.ts';
 import { formatSystemdStatusLine, formatRunStatus } from '../report/status/status.ts';
 import { addJournaldPriority, formatRunLogLines, type RunLogLevel, formatFindingLogLines } from '../logging/run-log.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
@@ -22,7 +22,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
     trigger: session.environment.startedByTimer ? { kind: 'timer' } : { kind: 'operator', ...omitUndefined({ plan }) },
     dryRun: false,
     onWait: (findings, remainingMs) => {
-      const text = formatTimerWaitingForBlockers(findings, remainingMs);
+      const text = formatScheduledRunWaitMessage(findings, remainingMs);
       write('warning', text);
       actions.setServiceStatus(text);
     },
@@ -98,7 +98,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
 }
 
 function formatSkippedMachines({ left: skipped }: Plan): string {
-  const withPendingWork = skipped.filter((skipped) => !isUpToDate(skipped));
+  const withPendingWork = skipped.filter((skipped) => !isSkippedAsUpToDate(skipped));
   return withPendingWork.length === 0
     ? 'no node has pending updates'
     : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');

@@ -7,7 +7,7 @@ import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
 import type { CliActions, CliEnvironment, GlobalCliOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
-import type { RunScopeOptions } from './options.ts';
+import type { NodeAndStageFilterOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
 
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
@@ -53,7 +53,7 @@ export class CliSession {
     return this.environment.connect(this.globals, configSchema.parse({}), 'records');
   }
 
-  setRunScope({ stage: stages, rebootOnly, renew }: RunScopeOptions): void {
+  setRunScope({ stage: stages, rebootOnly, renew }: NodeAndStageFilterOptions): void {
     this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew }) };
   }
 

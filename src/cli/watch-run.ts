@@ -12,7 +12,12 @@ import type { CliSession } from './session.ts';
 const redrawIntervalMs = 1000;
 
 /** Shows the run's progress on `terminal` until it ends, then prints the result to stdout. */
-export async function watchRun(session: CliSession, actions: CliActions, terminal: Terminal, json: boolean): Promise<ExitCode> {
+export async function showRunProgressUntilEnd(
+  session: CliSession,
+  actions: CliActions,
+  terminal: Terminal,
+  json: boolean,
+): Promise<ExitCode> {
   const view = withAlternateScreen(terminal, createRunView(terminal, session.globals.debug));
   const interrupted = new AbortController();
   const finished = new AbortController();

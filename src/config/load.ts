@@ -7,7 +7,7 @@ import { maxListedProblems, describeSchemaIssues, schemaParseOptions } from './p
 import { resolveMachineReferences } from './references.ts';
 import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
-import { findAmbiguousNumbers, removeAccidentalYamlKeys, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
+import { findAmbiguousYamlNumbers, removeYamlKeysCausedByTypos, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
 
 /** The size limit of the configuration file. A configuration for a thousand guests is about half this size. */
 export const maxConfigLength = 1024 * 1024;
@@ -90,9 +90,9 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
  */
 function normalizeDocument(document: Document): readonly YamlProblemAtOffset[] {
   unfoldDottedKeys(document);
-  const ambiguous = findAmbiguousNumbers(document);
+  const ambiguous = findAmbiguousYamlNumbers(document);
   normalizeScalars(document);
-  return [...ambiguous, ...removeAccidentalYamlKeys(document)];
+  return [...ambiguous, ...removeYamlKeysCausedByTypos(document)];
 }
 
 /** Sorts the problems by their position in the file, and cuts off a very long list. */

@@ -11,14 +11,14 @@ import type {
 } from '../model/network/credentials.ts';
 import type { NotificationReceiver } from '../model/notifications/receiver.ts';
 import { secretPatterns } from '../model/text/redact.ts';
-import { findEncodingProblem } from '../model/text/encoding.ts';
+import { findTextEncodingProblem } from '../model/text/encoding.ts';
 import type { NginxProxyManagerConfig } from './sections/certificates.ts';
 import { getPrometheusConfig } from './sections/exporters.ts';
 import type { UnifiControllerConfig } from './machine-settings.ts';
 import type { ReceiverConfig, SecretSource } from './sections/receivers.ts';
 import type { Config } from './schema.ts';
 
-export interface SecretSourceAccess {
+export interface SecretSourceReader {
   env(name: string): string | undefined;
   /** The value of `$CREDENTIALS_DIRECTORY`, which systemd sets only for a service that has credentials. */
   readonly credentialsFolder: string | undefined;
@@ -46,7 +46,7 @@ export interface ResolvedSecrets {
 
 type ConfigWithSecrets = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus'>>;
 
-export async function readSecrets(config: ConfigWithSecrets, access: SecretSourceAccess): Promise<ResolvedSecrets> {
+export async function readSecrets(config: ConfigWithSecrets, access: SecretSourceReader): Promise<ResolvedSecrets> {
   const createReader = (...path: readonly string[]) => new SecretReader(path, access);
   const receiverReads = Object.entries(config.receivers).map(([name, receiver]) =>
     readReceiver(name, receiver, createReader('receivers', name)),
@@ -78,7 +78,7 @@ class SecretReader {
 
   constructor(
     private readonly path: readonly string[],
-    private readonly access: SecretSourceAccess,
+    private readonly access: SecretSourceReader,
   ) {}
 
   /**
@@ -264,7 +264,7 @@ interface UnusableSecret {
 
 type SecretLookup = { readonly value: string; readonly warning?: string } | UnusableSecret;
 
-async function findSecret(source: SecretSource, access: SecretSourceAccess): Promise<SecretLookup> {
+async function findSecret(source: SecretSource, access: SecretSourceReader): Promise<SecretLookup> {
   if (source.env !== undefined) {
     const value = access.env(source.env);
     return value === undefined
@@ -285,7 +285,7 @@ async function findSecret(source: SecretSource, access: SecretSourceAccess): Pro
 /** systemd searches these folders if `LoadCredential=` gives no path. */
 const credentialStores = ['/etc/credstore', '/run/credstore', '/usr/lib/credstore'];
 
-async function readCredential(name: string, access: SecretSourceAccess): Promise<SecretLookup> {
+async function readCredential(name: string, access: SecretSourceReader): Promise<SecretLookup> {
   const folders = access.credentialsFolder === undefined ? credentialStores : [access.credentialsFolder];
   for (const folder of folders) {
     const found = await readSecretFile(`${folder}/${name}`, access);
@@ -298,7 +298,7 @@ async function readCredential(name: string, access: SecretSourceAccess): Promise
     : { missing: `the service has no credential ${name}: add LoadCredential=${name} to it with: systemctl edit proxroll` };
 }
 
-async function readSecretFile(file: string, access: SecretSourceAccess): Promise<SecretLookup> {
+async function readSecretFile(file: string, access: SecretSourceReader): Promise<SecretLookup> {
   const found = await readFile(file, access);
   if ('missing' in found) return found;
   const isWorldReadable = (found.mode & 0o007) !== 0;
@@ -311,7 +311,7 @@ async function readSecretFile(file: string, access: SecretSourceAccess): Promise
 
 async function readFile(
   file: string,
-  access: SecretSourceAccess,
+  access: SecretSourceReader,
 ): Promise<{ readonly text: string; readonly mode: number } | UnusableSecret> {
   try {
     return await access.read(file);
@@ -325,7 +325,7 @@ async function readFile(
 function validateSecret(text: string, source: string): SecretLookup {
   const value = text.replace(/[\r\n]+$/, '');
   if (value.trim() === '') return { missing: `${source} is empty` };
-  const encodingProblem = findEncodingProblem(value);
+  const encodingProblem = findTextEncodingProblem(value);
   if (encodingProblem !== undefined) return { missing: `${source} ${encodingProblem}` };
   if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${source} contains more than one line or a control character` };
   return value === value.trim() ? { value } : { value, warning: `${source} begins or ends with a space, which is part of the secret` };

@@ -1,4 +1,4 @@
-import { buildNodeHost } from '../clients/core/command.ts';
+import { buildNodeConnectionTarget } from '../clients/core/command.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Host } from '../ports/shell.ts';
 
@@ -23,6 +23,6 @@ export class HostRegistry {
     const other = this.#others.get(name);
     if (other !== undefined) return other;
     const address = this.#addresses.get(name);
-    return buildNodeHost({ name, address }, this.own);
+    return buildNodeConnectionTarget({ name, address }, this.own);
   }
 }

@@ -11,14 +11,14 @@ import type { RunState } from './journal/run-state.ts';
 import { readControlRequest, type ControlRequest } from './lifecycle/control-requests.ts';
 import type { PerRunState } from './per-run-state.ts';
 import type { Runtime } from './runtime.ts';
-import type { RemoteWorkWatches } from './steps/waiting.ts';
+import type { RemoteJobWatcherMap } from './steps/waiting.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext {
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
   /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
-  readonly watches: RemoteWorkWatches;
+  readonly watches: RemoteJobWatcherMap;
   readonly perRun: PerRunState;
   readonly state: () => RunState;
   /** Appends an event to the journal, and resolves once it is on disk. */

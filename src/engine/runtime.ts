@@ -43,7 +43,7 @@ export interface Runtime {
 }
 
 /** Returns a copy of the runtime in which nothing is installed and every node reboots once. */
-export function withRebootOnly(runtime: Runtime): Runtime {
+export function createRebootOnlyRuntime(runtime: Runtime): Runtime {
   return { ...runtime, config: { ...runtime.config, upgrade: 'none', reboot: 'always' } };
 }
 
@@ -52,7 +52,7 @@ export function listStageNames({ nodes, later }: Stages): readonly string[] {
 }
 
 /** Returns a copy of the runtime that runs only the named stages. */
-export function restrictToStages(runtime: Runtime, names: readonly string[]): Runtime {
+export function restrictRuntimeToStages(runtime: Runtime, names: readonly string[]): Runtime {
   const { nodes, later } = runtime.stages;
   const selection = {
     nodes: names.includes(nodes.name) ? nodes : excludeAllNodes(nodes),
@@ -62,7 +62,7 @@ export function restrictToStages(runtime: Runtime, names: readonly string[]): Ru
 }
 
 /** Disables the node stage by excluding every node. The stage itself has to stay, because it also reads the cluster state. */
-function excludeAllNodes(nodes: NodeStage): NodeStage {
+function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
   const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
     ...config,
     excluded_nodes: all.map(({ name }) => name),
@@ -83,11 +83,11 @@ function excludeAllNodes(nodes: NodeStage): NodeStage {
 /** The stages of a run: first the cluster nodes, then the other kinds of machines. `stages/index.ts` defines their order. */
 export interface Stages {
   /** The stage that patches the cluster nodes. Every run needs it, because it also reads the cluster state. */
-  readonly nodes: NodeStage;
-  readonly later: readonly MachineStage[];
+  readonly nodes: NodePatchStage;
+  readonly later: readonly MachinePatchStage[];
 }
 
-export interface MachineStage {
+export interface MachinePatchStage {
   /** A single word that appears in the stage's step ids and as its heading in the plan. */
   readonly name: string;
   readonly steps: Readonly<Record<string, MachineStepHandler>>;
@@ -144,7 +144,7 @@ export interface PlannedMachine extends MachinePlan {
   readonly mayRollBack?: true;
 }
 
-export interface NodeStage {
+export interface NodePatchStage {
   readonly name: string;
   readonly steps: NodeStepHandlers;
   /**

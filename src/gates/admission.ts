@@ -8,7 +8,7 @@
 import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { ClusterHold } from '../model/cluster/hold.ts';
-import { describeWhatPauseWaitsFor, type PauseCode } from '../model/run/pause.ts';
+import { describePauseWaitCondition, type PauseCode } from '../model/run/pause.ts';
 import { describePlanDifferences, plansDifferOnlyInPackages, computePlanDigest, referenceMatchesPlan } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
@@ -39,14 +39,14 @@ export interface StoredPlanApproval {
 }
 
 /** Describes how long a run has been waiting for permission to start. */
-export interface AdmissionWaitProgress {
+export interface RunStartWaitProgress {
   readonly elapsedMs: number;
   /** The time since a temporary task such as a backup was last seen running. If none was seen, this is the time since the wait began. */
   readonly sinceTransientMs: number;
   readonly window: MaintenanceWindowStatus;
 }
 
-export interface AdmissionRequest {
+export interface RunAdmissionRequest {
   readonly trigger: RunTrigger;
   readonly config: Pick<Config, 'timer' | 'moved_packages'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
   readonly hold?: ClusterHold | undefined;
@@ -64,10 +64,10 @@ export interface AdmissionRequest {
    * How long the caller has already waited for blocking problems to clear. If this is omitted, a blocked run is refused instead of told to
    * wait.
    */
-  readonly wait?: AdmissionWaitProgress | undefined;
+  readonly wait?: RunStartWaitProgress | undefined;
 }
 
-export type AdmissionVerdict =
+export type RunAdmissionVerdict =
   | { readonly kind: 'admit' }
   /** No decision is possible yet, because the check results or the plan are missing. Until then, the run may only refresh package lists. */
   | { readonly kind: 'undecided' }
@@ -86,7 +86,7 @@ export type AdmissionVerdict =
 const gracePeriodMs = 120_000;
 const minuteMs = 60_000;
 
-export function admitRun(request: AdmissionRequest): AdmissionVerdict {
+export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
   const { trigger, config, hold, run, findings, plan, approval, requestedPlan } = request;
   if (trigger.kind === 'timer') {
     if (hold !== undefined) return { kind: 'held', hold };
@@ -96,7 +96,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
 
-  const origin = getOriginalTrigger(trigger, run);
+  const origin = getOriginalRunTrigger(trigger, run);
   const obstacle = judgeFindings(origin, findings, request);
   if (obstacle !== undefined) return obstacle;
   if (plan === undefined) return { kind: 'undecided' };
@@ -112,7 +112,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
  * Returns the trigger that originally started the run. That trigger determines which plan may be executed, no matter who resumes the
  * run.
  */
-export function getOriginalTrigger(trigger: RunTrigger, run: UnfinishedRun | undefined): RunTrigger {
+export function getOriginalRunTrigger(trigger: RunTrigger, run: UnfinishedRun | undefined): RunTrigger {
   if (run === undefined) return trigger;
   if (run.trigger === 'timer') return { kind: 'timer' };
   return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
@@ -124,7 +124,7 @@ export function triggerRequiresPlanApproval(origin: RunTrigger, config: Pick<Con
 
 /** Returns true if the timer must not resume this run because it needs a decision from the operator. */
 export function pausedRunNeedsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
-  return phase === 'paused' && cancelling === undefined && (paused === undefined || describeWhatPauseWaitsFor(paused.code) === 'you');
+  return phase === 'paused' && cancelling === undefined && (paused === undefined || describePauseWaitCondition(paused.code) === 'you');
 }
 
 export function isPlanApproved(plan: Plan, approval: StoredPlanApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
@@ -137,7 +137,11 @@ export function isPlanApproved(plan: Plan, approval: StoredPlanApproval | undefi
  * Returns `blocked` or `wait` if any check result blocks the run. A manual run is refused at once, because the operator can simply retry. A
  * scheduled run waits for the problems to clear, because its next chance may be a week away.
  */
-function judgeFindings(origin: RunTrigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): AdmissionVerdict | undefined {
+function judgeFindings(
+  origin: RunTrigger,
+  findings: readonly Finding[],
+  { config, wait }: RunAdmissionRequest,
+): RunAdmissionVerdict | undefined {
   if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 
   // For a scheduled run, a busy apt blocks the start instead of only causing a warning. Otherwise the run would pause a few minutes later,

@@ -38,7 +38,7 @@ export function hostRefersToMachine(host: string, { name, addresses }: MachineId
 }
 
 /** Lists the storages of the cluster whose server is this machine. */
-export function listServedStorages(
+export function listStoragesServedByMachine(
   machine: MachineIdentity,
   { storageServers = {}, serverLocations = [] }: Omit<StorageTopology, 'guests'>,
 ): readonly string[] {
@@ -68,8 +68,8 @@ function getRequiredStorage({ key, use, storage, volume }: GuestVolume): string 
  * Lists the guests that may be running and use a storage served by this machine. A guest with an unreadable configuration is included to be
  * safe.
  */
-export function listStorageConsumers(machine: MachineIdentity, cluster: StorageTopology): readonly GuestFacts[] {
-  const served = listServedStorages(machine, cluster);
+export function listGuestsUsingMachineStorage(machine: MachineIdentity, cluster: StorageTopology): readonly GuestFacts[] {
+  const served = listStoragesServedByMachine(machine, cluster);
   if (served.length === 0 || !cluster.guests.known) return [];
   return cluster.guests.value.filter(
     (guest) =>
@@ -93,7 +93,7 @@ export function getStorageDependencyDepth(
   const required = listRequiredStorages(guest);
   const rest = others.filter(({ vmid }) => vmid !== guest.vmid);
   const providers = rest.filter((other) =>
-    listServedStorages(guestToMachineIdentity(other), cluster).some((storage) => required.includes(storage)),
+    listStoragesServedByMachine(guestToMachineIdentity(other), cluster).some((storage) => required.includes(storage)),
   );
   return Math.max(0, ...providers.map((provider) => 1 + getStorageDependencyDepth(provider, rest, cluster)));
 }

@@ -12,9 +12,9 @@ export type MachineDependency =
   | { readonly kind: 'dns'; readonly peers: readonly { readonly address: string; readonly answers: boolean }[] }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
-  | { readonly kind: 'network'; readonly outage?: DisruptionObjection };
+  | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
 
-export interface DisruptionObjection {
+export interface MachineDowntimeBlocker {
   readonly why: string;
   /** Advice on how the administrator can resolve the problem. */
   readonly fix: string;
@@ -22,13 +22,13 @@ export interface DisruptionObjection {
   readonly transient: boolean;
 }
 
-export type DisruptionVerdict =
+export type MachineDowntimeVerdict =
   | { readonly kind: 'proceed' }
   | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: string };
 
 /** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
-export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): DisruptionVerdict {
-  const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
+export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): MachineDowntimeVerdict {
+  const objections = dependencies.flatMap((dependency): readonly MachineDowntimeBlocker[] => {
     if (dependency.known) return findObjections(dependency.value);
     return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'fix the cause of this error', transient: true }];
   });
@@ -40,7 +40,7 @@ export function assessMachineDowntime(dependencies: readonly QueryResult<Machine
   };
 }
 
-function findObjections(dependency: MachineDependency): readonly DisruptionObjection[] {
+function findObjections(dependency: MachineDependency): readonly MachineDowntimeBlocker[] {
   switch (dependency.kind) {
     case 'storage': {
       const { consumers } = dependency;

@@ -22,7 +22,7 @@ export interface RecoveryProbeResults {
 }
 
 /** Returns `undefined` if the machine has recovered. An expected probe without a result counts as failed. */
-export function assessRecovery({ subject, expected, observed }: RecoveryProbeResults): HealthProblem | undefined {
+export function findPostRestartHealthProblem({ subject, expected, observed }: RecoveryProbeResults): HealthProblem | undefined {
   if (!observed.known) return { subject, problem: `it could not be checked (${observed.why})` };
   const failures = expected.flatMap((name) => {
     const { failure } = observed.value.find((result) => result.name === name) ?? { failure: 'it was not checked' };
@@ -37,7 +37,7 @@ export function assessRecovery({ subject, expected, observed }: RecoveryProbeRes
  *
  * @param rows - The status of every storage on every node.
  */
-export function isUnrelatedStorageOutage(storage: string, rows: readonly StorageFacts[]): boolean {
+export function isStorageOutageUnrelatedToReboot(storage: string, rows: readonly StorageFacts[]): boolean {
   const own = rows.filter((row) => row.storage === storage);
   const holdsDisks = ({ content }: StorageFacts) => content.includes('images') || content.includes('rootdir');
   return own.length > 0 && own.every((row) => row.shared && !row.available && !holdsDisks(row));
@@ -73,7 +73,7 @@ export function hasRunFailuresOrHealthProblems(run: {
  * `machines`, and probes in that list are removed from this baseline. A probe that the node's reboot broke is absent from that later list,
  * so it stays in the baseline and is still checked.
  */
-export function omitCoveredProbes(
+export function omitDuplicateGuestProbes(
   guest: GuestHealthBaseline,
   machines: readonly { readonly subject: string; readonly expected: readonly string[] }[],
 ): GuestHealthBaseline {

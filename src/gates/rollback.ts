@@ -5,7 +5,7 @@ import type { PauseCode } from '../model/run/pause.ts';
 /** A guest is rolled back automatically only within this time after its snapshot, which limits how much data can be lost. */
 export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
 
-export interface RollbackFacts {
+export interface RollbackDecisionInput {
   /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
   readonly setting: boolean | 'keep';
   /** True if the guest is managed by HA. The HA manager could then start the guest in the middle of the rollback. */
@@ -16,7 +16,7 @@ export interface RollbackFacts {
    * accept mail even while proxroll cannot reach it, and someone may have started it while the run was paused.
    */
   readonly snapshotAgeMs: number | undefined;
-  /** The result of {@link isCausedByUpgrade} for the guest's failure. */
+  /** The result of {@link isGuestFailureCausedByUpgrade} for the guest's failure. */
   readonly isCausedByUpgrade: boolean;
 }
 
@@ -24,7 +24,7 @@ export type RollbackRefusal = 'not-enabled' | 'ha-managed' | 'foreign-snapshot' 
 
 export type RollbackDecision = { readonly allowed: true } | { readonly allowed: false; readonly reason: RollbackRefusal };
 
-export function decideRollback(facts: RollbackFacts): RollbackDecision {
+export function decideRollback(facts: RollbackDecisionInput): RollbackDecision {
   const { snapshotAgeMs = Number.NaN } = facts;
   if (facts.setting !== true) return refuse('not-enabled');
   if (facts.isHaManaged) return refuse('ha-managed');
@@ -52,7 +52,7 @@ export interface GuestFailure {
 const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 
 /** Returns true if the upgrade caused the failure, so that restoring the old packages would fix it. */
-export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
+export function isGuestFailureCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
   return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
 }
 

@@ -13,8 +13,8 @@ import {
 import {
   guestToMachineIdentity,
   nodeToMachineIdentity,
-  listServedStorages,
-  listStorageConsumers,
+  listStoragesServedByMachine,
+  listGuestsUsingMachineStorage,
   providesQuorumVote,
 } from './dependencies.ts';
 
@@ -26,7 +26,7 @@ import {
  * - `accepted`: the guest hangs, which its policy `leave` allows.
  * - `stalled`: the guest would hang, so the run refuses to patch the node.
  */
-export type StorageConsumerOutcome = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
+export type GuestOutcomeInStorageOutage = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
 
 export interface StorageOutage {
   /** The guest that serves the storages. It is undefined if the node itself serves them. */
@@ -36,7 +36,7 @@ export interface StorageOutage {
    */
   readonly moves: boolean;
   readonly storages: readonly string[];
-  readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: StorageConsumerOutcome }[];
+  readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: GuestOutcomeInStorageOutage }[];
 }
 
 /**
@@ -62,7 +62,7 @@ export function forecastStorageOutages(
   for (const provider of providers) {
     const identity = provider === undefined ? nodeToMachineIdentity(node) : guestToMachineIdentity(provider);
     const providerWay = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
-    const consumers = listStorageConsumers(identity, cluster).map((guest) => ({
+    const consumers = listGuestsUsingMachineStorage(identity, cluster).map((guest) => ({
       guest,
       fate: decideConsumerOutcome(providerWay, {
         way: chooseEvacuationMethod(guest, cluster, config),
@@ -71,7 +71,7 @@ export function forecastStorageOutages(
       }),
     }));
     if (consumers.length === 0) continue;
-    const storages = listServedStorages(identity, cluster);
+    const storages = listStoragesServedByMachine(identity, cluster);
     outages.push({ ...(provider === undefined ? {} : { provider }), moves: evacuationNeedsTargetNode(providerWay), storages, consumers });
     for (const { guest, fate } of consumers) if (fate === 'stopped') providers.add(guest);
   }
@@ -86,7 +86,7 @@ interface Consumer {
   readonly votes: boolean;
 }
 
-function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, votes }: Consumer): StorageConsumerOutcome {
+function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, votes }: Consumer): GuestOutcomeInStorageOutage {
   if (!isLocal && votes) return 'stalled';
   if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
   if (evacuationNeedsTargetNode(providerWay)) return 'stalled';
@@ -96,7 +96,7 @@ function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, vo
 }
 
 /** Lists the guests on other nodes that must be shut down because their storage is unavailable during this node's reboot. */
-export function listRemoteStorageConsumersToStop(
+export function listGuestsToStopForStorageOutage(
   node: Pick<NodeFacts, 'name' | 'address'>,
   cluster: ClusterState,
   config: GuestPolicyConfig,

@@ -11,6 +11,6 @@ export function createCommandLogger(log: Logger): (note: CommandLogEntry) => voi
 }
 
 /** Returns a function that writes an unexpected error to the debug log, including its stack trace. */
-export function createBugLogger(log: Logger): (machine: string, error: unknown) => void {
+export function createUnexpectedErrorLogger(log: Logger): (machine: string, error: unknown) => void {
   return (machine, error) => log.debug({ machine, err: { message: inspect(error) } }, 'a bug');
 }

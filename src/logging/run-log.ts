@@ -3,9 +3,9 @@
  * and the expected logs of tests.
  */
 import type { GuestHealthBaseline } from '../model/run/health.ts';
-import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../model/guests/final-guest-state.ts';
+import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/guests/final-guest-state.ts';
 import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
-import { getShortStepKind, type Step } from '../model/plan/step.ts';
+import { getStepKindWithoutStage, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
@@ -14,7 +14,7 @@ import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
-  formatRemainingWork,
+  formatRemainingMachineWork,
   getFinalMachineResult,
   formatMachineResult,
   formatChangedSettings,
@@ -92,7 +92,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'run.resumed':
       return info(`run resumed${formatCaller(event)}: ${formatStepProgress(state)}`);
     case 'steps.planned':
-      return describeWave(event, getShortStepKind);
+      return describeWave(event, getStepKindWithoutStage);
     case 'plan.made':
       return info(`plan: ${formatPlanOrder(event.plan)}`);
     case 'step.started':
@@ -132,9 +132,9 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         event.patched.length === 0
           ? 'nothing was patched'
           : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
-      const remarks = event.after === undefined ? [] : listPostRunGuestRemarks(event.after);
+      const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
-      const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
+      const text = `run finished: ${results}${formatRemainingMachineWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
       // logged.
       const needsAttention =

@@ -5,7 +5,7 @@
  * Deleting that file loses only the start times.
  */
 import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
-import { aptActions } from '../model/run/progress.ts';
+import { aptProgressActions } from '../model/run/progress.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type {
   AptProgressMetrics,
@@ -20,7 +20,7 @@ import { getTemporaryChangeId } from '../model/run/temporary-change.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
-import { isMachineStep, getStepStageName, getShortStepKind } from '../model/plan/step.ts';
+import { isMachineStep, getStepStageName, getStepKindWithoutStage } from '../model/plan/step.ts';
 import { resolveProxmoxWebUrl } from '../model/network/address.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
@@ -201,7 +201,7 @@ function buildNodeMetrics({ name, host }: NodeFacts): NodeMetrics {
 function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptProgressMetrics[] {
   return [...steps.values()].flatMap(({ step, status }) => {
     const progress = doing[step.id];
-    if (status !== 'in-flight' || progress === undefined || !aptActions.includes(progress.action)) return [];
+    if (status !== 'in-flight' || progress === undefined || !aptProgressActions.includes(progress.action)) return [];
     return [{ ...progress, machine: step.node, stage: isMachineStep(step) ? getStepStageName(step) : 'pve' }];
   });
 }
@@ -216,7 +216,7 @@ export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetri
   const moved = arrived.filter(({ how }) => how === 'live-migration' || how === 'restart-migration');
   const interrupted = arrived.filter(({ how }) => how === 'restart-migration' || how === 'shutdown');
   const restarted = [...state.steps.values()].flatMap(({ step, status }) =>
-    status === 'done' && isMachineStep(step) && step.guest !== undefined && getShortStepKind(step.kind) === 'restart'
+    status === 'done' && isMachineStep(step) && step.guest !== undefined && getStepKindWithoutStage(step.kind) === 'restart'
       ? [step.guest.vmid]
       : [],
   );

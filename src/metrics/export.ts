@@ -9,7 +9,7 @@ import type { RunEvent } from '../model/run/event.ts';
 import { formatGuestTitle } from '../model/guests/guest.ts';
 import type { ClusterMetrics, MachinePatchStatus } from '../model/metrics.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
-import { getShortStepKind } from '../model/plan/step.ts';
+import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import { finishesWithinTimeout } from '../ports/clock.ts';
 import type { StateStore } from '../ports/store.ts';
 import { formatPrometheusMetrics } from './prometheus-format.ts';
@@ -34,7 +34,7 @@ import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
 import { readMetricsHistory, writeMetricsHistory, type MetricsHistory } from '../engine/journal/metrics-history.ts';
 
-export interface MetricsOutput {
+export interface MetricsWriter {
   /**
    * Writes the text to the place where monitoring reads it.
    *
@@ -59,7 +59,7 @@ const shutdownTimeoutMs = 5_000;
 /** The interval at which apt's progress is exported. Prometheus rarely scrapes node_exporter more often than this. */
 const progressIntervalMs = 15_000;
 
-export function createMetricsListener(runtime: Runtime, { write, onError: onTrouble }: MetricsOutput): RunListener {
+export function createMetricsListener(runtime: Runtime, { write, onError: onTrouble }: MetricsWriter): RunListener {
   const { store, clock, shell } = runtime.ports;
   let clusterState: ClusterState | undefined;
   let machines: readonly MachinePatchStatus[] = [];
@@ -149,7 +149,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
 
 function isUpgradeRunning(state: RunState | undefined): boolean {
   if (state?.phase !== 'running') return false;
-  return [...state.steps.values()].some(({ step, status }) => status === 'in-flight' && getShortStepKind(step.kind) === 'upgrade');
+  return [...state.steps.values()].some(({ step, status }) => status === 'in-flight' && getStepKindWithoutStage(step.kind) === 'upgrade');
 }
 
 /** Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves. */

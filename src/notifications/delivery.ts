@@ -1,10 +1,10 @@
 /** Makes a single attempt to deliver a notification, using the client for the receiver's type. Retries are left to the notifier. */
 import { buildCurlConfig, type CurlNotification } from '../clients/notifications/curl-config.ts';
-import { parseDiscordResponse, buildDiscordProbe, buildDiscordRequest } from '../clients/notifications/discord.ts';
-import { parseGotifyResponse, buildGotifyProbe, buildGotifyRequest } from '../clients/notifications/gotify.ts';
-import { parseNtfyResponse, buildNtfyProbe, buildNtfyRequest } from '../clients/notifications/ntfy.ts';
+import { parseDiscordResponse, buildDiscordProbeRequest, buildDiscordRequest } from '../clients/notifications/discord.ts';
+import { parseGotifyResponse, buildGotifyProbeRequest, buildGotifyRequest } from '../clients/notifications/gotify.ts';
+import { parseNtfyResponse, buildNtfyProbeRequest, buildNtfyRequest } from '../clients/notifications/ntfy.ts';
 import { describeHttpResponse, notificationTimeoutMs } from '../clients/core/web-service.ts';
-import { parseWebhookResponse, buildWebhookProbe, buildWebhookRequest } from '../clients/notifications/webhook.ts';
+import { parseWebhookResponse, buildWebhookProbeRequest, buildWebhookRequest } from '../clients/notifications/webhook.ts';
 import { sanitizeNotification, type NotificationMessage, type NotificationKind } from '../model/notifications/message.ts';
 import {
   receiverAcceptsMessage,
@@ -12,14 +12,14 @@ import {
   type MailReceiver,
   type NotificationReceiver,
 } from '../model/notifications/receiver.ts';
-import { HttpRequestError, type Http, type HttpResponse, type HttpRequest } from '../ports/http.ts';
+import { HttpRequestError, type HttpClient, type HttpResponse, type HttpRequest } from '../ports/http.ts';
 import { MailError, type Mailer, type MailTransport } from '../ports/mail.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { buildNodeDownNotification } from './run-messages.ts';
 import { buildEmail } from './email.ts';
 
 export interface NotificationTransports {
-  readonly http: Http;
+  readonly http: HttpClient;
   readonly mail: Mailer;
 }
 
@@ -46,25 +46,25 @@ function getReceiverClient(receiver: HttpReceiver): ReceiverClient {
     case 'discord':
       return {
         request: (message) => buildDiscordRequest(receiver, message),
-        probe: () => buildDiscordProbe(receiver),
+        probe: () => buildDiscordProbeRequest(receiver),
         delivery: parseDiscordResponse,
       };
     case 'ntfy':
       return {
         request: (message) => buildNtfyRequest(receiver, message),
-        probe: () => buildNtfyProbe(receiver),
+        probe: () => buildNtfyProbeRequest(receiver),
         delivery: parseNtfyResponse,
       };
     case 'gotify':
       return {
         request: (message) => buildGotifyRequest(receiver, message),
-        probe: () => buildGotifyProbe(receiver),
+        probe: () => buildGotifyProbeRequest(receiver),
         delivery: parseGotifyResponse,
       };
     case 'webhook':
       return {
         request: (message) => buildWebhookRequest(receiver, message),
-        probe: () => buildWebhookProbe(receiver),
+        probe: () => buildWebhookProbeRequest(receiver),
         delivery: parseWebhookResponse,
       };
     default:

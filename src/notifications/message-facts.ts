@@ -7,7 +7,7 @@ import type { NotificationMessage, NotificationFact } from '../model/notificatio
 import type { RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
-import { listGuestsDown, getMachineResult, formatMachineResult } from '../report/status/results.ts';
+import { listGuestsStoppedByRun, getMachineResult, formatMachineResult } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export type NameValuePair = readonly [name: string, value: string];
@@ -27,7 +27,7 @@ export function buildFullAndBriefNotificationFacts(
   return { facts: toNotificationFacts(...full), ...(isDeepStrictEqual(brief, full) ? {} : { brief: toNotificationFacts(...brief) }) };
 }
 
-export function getNotificationOrigin(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
+export function getNotificationRunFields(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
   return { cluster: state.cluster, host: state.node, run: state.run, atMs };
 }
 
@@ -94,7 +94,7 @@ export function mergeNotificationFactsByValue(pairs: readonly NameValuePair[]): 
 }
 
 export function listGuestsDownNotificationFacts(state: RunState): readonly NameValuePair[] {
-  const titles = listGuestsDown(state);
+  const titles = listGuestsStoppedByRun(state);
   return titles.length === 0 ? [] : [['not running now', formatTruncatedList(titles)]];
 }
 

@@ -6,9 +6,9 @@ import type { PreRebootSummary } from '../model/cluster/node-summary.ts';
 import { extractPveVersion } from '../model/guests/migration-obstacles.ts';
 import { countSecurityUpdates, emptyPackageSet, type PackageSet } from '../model/packages/package-set.ts';
 import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/plan/step.ts';
-import { getStepMemo, type RunState } from '../engine/journal/run-state.ts';
+import { getStepRecoveryData, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
-import { getNotificationOrigin, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
+import { getNotificationRunFields, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
@@ -20,7 +20,7 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
   const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
   return {
-    ...getNotificationOrigin(state, atMs),
+    ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
@@ -44,7 +44,7 @@ const maxBriefWidth = 300;
 
 /** Returns the node's health as it was recorded when the reboot step started. Older releases of proxroll did not record it. */
 function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreRebootSummary> {
-  const recorded = getStepMemo(state, id) ?? {};
+  const recorded = getStepRecoveryData(state, id) ?? {};
   const text = (key: string) => (typeof recorded[key] === 'string' ? { [key]: recorded[key] } : {});
   return { ...text('release'), ...text('pools'), ...text('root'), ...text('storages') };
 }

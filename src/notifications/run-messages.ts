@@ -3,19 +3,19 @@ import { hasRunFailuresOrHealthProblems } from '../gates/recovery.ts';
 import { pluralize, formatDuration, formatList } from '../model/text/format.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
-import { listPostRunGuestRemarks, type PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
+import { listPostRunGuestNotices, type PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import { describeTemporaryChange } from '../model/run/temporary-change.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
-import { describeWhatPauseWaitsFor, getPauseTraits } from '../model/run/pause.ts';
-import { isEmptyPlan, isUpToDate } from '../model/plan/plan.ts';
-import { formatActiveDuration } from '../model/time/active-duration.ts';
-import { isMachineStep, getShortStepKind } from '../model/plan/step.ts';
+import { describePauseWaitCondition, getPauseCodeProperties } from '../model/run/pause.ts';
+import { isEmptyPlan, isSkippedAsUpToDate } from '../model/plan/plan.ts';
+import { formatDurationExcludingPauses } from '../model/time/active-duration.ts';
+import { isMachineStep, getStepKindWithoutStage } from '../model/plan/step.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
-  getNotificationOrigin,
+  getNotificationRunFields,
   listGuestsDownNotificationFacts,
   toNotificationFacts,
   buildFullAndBriefNotificationFacts,
@@ -26,7 +26,7 @@ import {
   mergeNotificationFactsByValue,
   type NameValuePair,
 } from './message-facts.ts';
-import { wasSkippedOrFailed } from '../report/status/machine-rows.ts';
+import { wasMachineSkippedOrFailed } from '../report/status/machine-rows.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootNotification } from './reboot-message.ts';
 import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
@@ -44,11 +44,11 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       return buildRestartMessage(state, event.step, at);
     case 'run.paused':
       return {
-        ...getNotificationOrigin(state, at),
+        ...getNotificationRunFields(state, at),
         kind: 'paused',
-        severity: getPauseTraits(event.code).severity ?? 'error',
+        severity: getPauseCodeProperties(event.code).severity ?? 'error',
         outcome: formatRunOutcome(state),
-        text: `The run is paused and is waiting for ${describeWhatPauseWaitsFor(event.code)}. For details, run: proxroll explain ${event.code}`,
+        text: `The run is paused and is waiting for ${describePauseWaitCondition(event.code)}. For details, run: proxroll explain ${event.code}`,
         code: event.code,
         ...buildFullAndBriefNotificationFacts(
           [
@@ -70,12 +70,12 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'run.finished': {
       const hasFailed = hasRunFailuresOrHealthProblems(state);
       return {
-        ...getNotificationOrigin(state, at),
+        ...getNotificationRunFields(state, at),
         kind: 'finished',
         severity: hasFailed ? 'error' : event.left.length === 0 && state.warnings.length === 0 ? 'info' : 'warning',
         outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
         text: [
-          `It took ${formatActiveDuration(state.beganAtMs, at, state.pauses)}`,
+          `It took ${formatDurationExcludingPauses(state.beganAtMs, at, state.pauses)}`,
           ...formatGuestDowntimes(state).map((text) => capitalizeSentence(text)),
         ]
           .map((text) => `${text}.`)
@@ -101,7 +101,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       // A run that was not allowed to start is reported by a separate notification, so none is needed here.
       if (event.refused !== undefined && event.outstanding.length === 0) return undefined;
       return {
-        ...getNotificationOrigin(state, at),
+        ...getNotificationRunFields(state, at),
         kind: 'abandoned',
         severity: event.outstanding.length === 0 ? 'warning' : 'error',
         outcome:
@@ -173,7 +173,7 @@ export function buildRunBlockedNotification(
 export function buildStillPausedNotification(state: RunState, atMs: number): NotificationMessage {
   const { what = 'unknown reason', seen = '', next = '' } = state.paused ?? {};
   return {
-    ...getNotificationOrigin(state, atMs),
+    ...getNotificationRunFields(state, atMs),
     kind: 'blocked',
     severity: 'error',
     outcome: 'not started: the last run is paused',
@@ -210,7 +210,7 @@ export function buildRunFailedNotification(
 export function buildNodeDownNotification(state: RunState, peer: string, waitedMs: number): NotificationMessage {
   const changes = state.loans.filter((change) => change.kind !== 'guard');
   return {
-    ...getNotificationOrigin(state, state.lastAtMs),
+    ...getNotificationRunFields(state, state.lastAtMs),
     host: peer,
     kind: 'not-back',
     severity: 'error',
@@ -254,7 +254,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
   });
   const order = [...nodes, ...machines.map(({ node, gets }): NameValuePair => [node, gets.join('; ')])];
   return {
-    ...getNotificationOrigin(state, atMs),
+    ...getNotificationRunFields(state, atMs),
     kind: 'started',
     severity: 'info',
     outcome: `started: ${formatMachineCounts([...tracks, ...machines])}`,
@@ -275,10 +275,10 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
 function buildRestartMessage(state: RunState, id: string, atMs: number): NotificationMessage | undefined {
   const step = state.steps.get(id)?.step;
   if (step?.kind === 'reboot') return buildRebootNotification(state, step, atMs);
-  if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getShortStepKind(step.kind) !== 'restart')
+  if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getStepKindWithoutStage(step.kind) !== 'restart')
     return undefined;
   return {
-    ...getNotificationOrigin(state, atMs),
+    ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to restart`,
@@ -293,15 +293,16 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
  */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;
-  if (paused?.step === undefined || getPauseTraits(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs) return undefined;
+  if (paused?.step === undefined || getPauseCodeProperties(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs)
+    return undefined;
   return buildRestartMessage(state, paused.step, atMs);
 }
 
 /** Names the machines that were skipped without failing, for example because they were on hold, unreachable or could not be drained. */
 function summarizeSkipped({ plan, nodesDone }: RunState): readonly string[] {
   const names = new Set([
-    ...(plan?.left ?? []).flatMap((skipped) => (isUpToDate(skipped) ? [] : [skipped.subject])),
-    ...nodesDone.flatMap((done) => (done.failed !== true && wasSkippedOrFailed(done) ? [done.node] : [])),
+    ...(plan?.left ?? []).flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject])),
+    ...nodesDone.flatMap((done) => (done.failed !== true && wasMachineSkippedOrFailed(done) ? [done.node] : [])),
   ]);
   return names.size === 0 ? [] : [`${names.size > 2 ? names.size : formatList([...names])} skipped`];
 }
@@ -311,7 +312,7 @@ function summarizeWarnings({ warnings: { length } }: RunState): readonly string[
 }
 
 function listRemarkFacts(after: PostRunGuestCheck | undefined): readonly NameValuePair[] {
-  return after === undefined ? [] : listPostRunGuestRemarks(after).map((text): NameValuePair => ['note', text]);
+  return after === undefined ? [] : listPostRunGuestNotices(after).map((text): NameValuePair => ['note', text]);
 }
 
 /** Lists the remaining work for a notification, leaving out items that already appear in the per-machine lines. */

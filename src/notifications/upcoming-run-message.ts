@@ -2,13 +2,13 @@
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
-import { isUpToDate, type Plan } from '../model/plan/plan.ts';
-import { getShortStepKind } from '../model/plan/step.ts';
+import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
 import { toNotificationFacts, type NameValuePair } from './message-facts.ts';
-import { formatMachineCounts, chooseMachineNoun } from '../report/status/results.ts';
+import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export interface PlanApprovalStatus {
@@ -86,15 +86,15 @@ export function buildUpcomingRunNotification(
 
 function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly NameValuePair[] {
   const { tracks, machines = [] } = plan;
-  const skipped = plan.left.flatMap((skipped) => (isUpToDate(skipped) ? [] : [skipped.subject]));
+  const skipped = plan.left.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
   const restarted = machines.filter(({ steps }) =>
-    steps.some(({ kind, guest }) => getShortStepKind(kind) === 'restart' && guest === undefined),
+    steps.some(({ kind, guest }) => getStepKindWithoutStage(kind) === 'restart' && guest === undefined),
   );
   const reboots = [...tracks.filter(({ rebootReasons }) => rebootReasons.length > 0), ...restarted].map(({ node }) => node);
   const order = [...tracks, ...machines].map(({ node }) => node);
   return [
     [
-      `${chooseMachineNoun([...tracks, ...machines])}s`,
+      `${chooseNodeOrMachineLabel([...tracks, ...machines])}s`,
       `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
     ],
     ['reboots', reboots.length === 0 ? 'none expected' : formatTruncatedList(reboots)],

@@ -28,7 +28,7 @@ export interface HttpResponse {
 /** Only this many characters of a response are read, so that an endless response cannot exhaust the memory. */
 export const maxResponseBodyLength = 64 * 1024;
 
-export interface Http {
+export interface HttpClient {
   /**
    * Sends the request and returns the response, whatever its HTTP status. Redirects are not followed, so that credentials never reach
    * another host.
@@ -71,7 +71,7 @@ export function getUrlOrigin(url: string): string {
   }
 }
 
-export function createDryRunHttp(inner: Http): Http {
+export function createDryRunHttp(inner: HttpClient): HttpClient {
   return {
     send: (request) =>
       request.effect === 'changes'

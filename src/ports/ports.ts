@@ -1,13 +1,13 @@
 /** Ports are the interfaces to the outside world. `connect.ts` provides the real ones, and tests and the demo use simulated ones. */
 import type { Clock } from './clock.ts';
-import type { Http } from './http.ts';
+import type { HttpClient } from './http.ts';
 import type { NetworkProbe } from './net.ts';
 import type { Shell } from './shell.ts';
 import type { StateStore } from './store.ts';
 
 export interface Ports {
   readonly shell: Shell;
-  readonly http: Http;
+  readonly http: HttpClient;
   readonly net: NetworkProbe;
   readonly clock: Clock;
   readonly random: RandomSource;

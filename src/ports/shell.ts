@@ -11,12 +11,12 @@ export interface Host {
   /** True for the node that runs proxroll, where commands run without SSH. */
   readonly own: boolean;
   /** Set if the host is a guest. Commands reach a guest through the node on which it currently runs. */
-  readonly through?: GuestAccessViaNode;
+  readonly through?: GuestExecRoute;
   readonly ssh?: SshTarget;
 }
 
 /** Describes how to run commands in a guest from its node: with `pct exec` for a container, or through the QEMU guest agent for a VM. */
-export interface GuestAccessViaNode {
+export interface GuestExecRoute {
   readonly node: Host;
   readonly kind: 'lxc' | 'qemu';
   readonly vmid: number;

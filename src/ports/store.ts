@@ -59,7 +59,7 @@ export class FileTooLargeError extends Error {
  *
  * @returns False if the disk was full.
  */
-export async function ignoreDiskFull(written: Promise<void>): Promise<boolean> {
+export async function ignoreDiskFullError(written: Promise<void>): Promise<boolean> {
   try {
     await written;
     return true;

@@ -16,7 +16,7 @@ export type WebUiResponse =
   | { readonly live: (send: (event: string, data: string) => void, gone: AbortSignal) => Promise<void> };
 
 /** These headers forbid content from other origins, embedding in frames, and caching. */
-export const securityHeaders: Readonly<Record<string, string>> = {
+export const httpSecurityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
@@ -26,5 +26,5 @@ export const securityHeaders: Readonly<Record<string, string>> = {
 };
 
 export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): WebUiResponse {
-  return { status, headers: { ...securityHeaders, 'content-type': 'text/html; charset=utf-8', ...headers }, body };
+  return { status, headers: { ...httpSecurityHeaders, 'content-type': 'text/html; charset=utf-8', ...headers }, body };
 }

@@ -60,7 +60,7 @@ const factsSchema = z.strictObject({
   others: z.array(z.strictObject({ name: z.string(), address: z.string() })).optional(),
 });
 
-export type WebUiPrivilegedData = Readonly<z.infer<typeof factsSchema>>;
+export type WebUiRootOnlyData = Readonly<z.infer<typeof factsSchema>>;
 
 const resourcesSchema = z.strictObject({
   nodes: z.array(z.string()).readonly(),

@@ -8,9 +8,9 @@ import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/jou
 import { listRuns, readEarlierRuns } from '../engine/journal/stored-runs.ts';
 import { readNewestFullPlan, type SavedPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
-import type { WebUiPrivilegedData, WebUiActionResult } from './page-actions.ts';
+import type { WebUiRootOnlyData, WebUiActionResult } from './page-actions.ts';
 
-export interface WebUiRunData {
+export interface WebUiLatestRunWithHistory {
   readonly state: RunState;
   /** The most recent entries of the run's journal. */
   readonly recentEntries: readonly JournalEntry[];
@@ -20,7 +20,7 @@ export interface WebUiRunData {
 
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
-  readonly run?: WebUiRunData;
+  readonly run?: WebUiLatestRunWithHistory;
   /** Set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
@@ -106,14 +106,14 @@ export interface WebUiViewData {
   /** Whether the proxroll service is working on a run right now. */
   readonly isServiceActive: boolean;
   /** Data that only root can read. It is missing until the root helper has answered. */
-  readonly rootFacts?: WebUiPrivilegedData;
+  readonly rootFacts?: WebUiRootOnlyData;
   /** The user's request for a new plan. It is set while the plan is being made, and stays set if planning has failed. */
   readonly planRequest?: PendingPlanRequest;
-  readonly rehearsal?: RehearsalStatus;
+  readonly rehearsal?: NodeFailureSimulationStatus;
 }
 
 /** The state of a simulated run that shows what would happen if a node did not come back from its reboot. */
-export interface RehearsalStatus {
+export interface NodeFailureSimulationStatus {
   readonly node: string;
   /** The result is missing while the rehearsal is running. */
   readonly result?: WebUiActionResult;

@@ -1,10 +1,10 @@
 /** Talks to the root helper, which reads the data that only root can read and performs the actions of the web page. */
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { PendingPlanRequest, RehearsalStatus } from './page-data.ts';
+import type { PendingPlanRequest, NodeFailureSimulationStatus } from './page-data.ts';
 import type { WebAccount } from './auth/login.ts';
 import { getClusterVisibility } from './auth/permissions.ts';
-import type { WebUiPrivilegedData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
+import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
 
 const factsTtlMs = 5 * 60_000;
 /**
@@ -15,10 +15,10 @@ const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
   /** Returns the cached data that only root can read, if there is any, and refreshes it in the background when it is stale. */
-  getFacts(ticket: string, from: string): WebUiPrivilegedData | undefined;
+  getFacts(ticket: string, from: string): WebUiRootOnlyData | undefined;
   /** The plan request that is in progress, or the last one if it failed. */
   readonly planRequest: PendingPlanRequest | undefined;
-  readonly rehearsal: RehearsalStatus | undefined;
+  readonly rehearsal: NodeFailureSimulationStatus | undefined;
   perform(request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult>;
 }
 
@@ -28,7 +28,7 @@ interface RootHelperPorts {
 }
 
 export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
-  let cached: { readonly askedMs: number; readonly facts?: WebUiPrivilegedData } | undefined;
+  let cached: { readonly askedMs: number; readonly facts?: WebUiRootOnlyData } | undefined;
   let planRequest: PendingPlanRequest | undefined;
 
   const refresh = async (ticket: string, from: string): Promise<void> => {
@@ -63,7 +63,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     return { said: `Checking for updates. ${nextStep}` };
   };
 
-  let rehearsal: RehearsalStatus | undefined;
+  let rehearsal: NodeFailureSimulationStatus | undefined;
   const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {
     if (rehearsal !== undefined && rehearsal.result === undefined)
       return { refused: 'a rehearsal is already running', next: 'wait for it to finish' };

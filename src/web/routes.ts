@@ -2,7 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { Http } from '../ports/http.ts';
+import type { HttpClient } from '../ports/http.ts';
 import type { StateStore } from '../ports/store.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { markup, type SafeHtml } from '../report/html/markup.ts';
@@ -21,7 +21,7 @@ import { verifyLogin, type WebAccount } from './auth/login.ts';
 import { describeRunPhase, renderRestrictedHomePage, renderRestrictedPlanView, renderRestrictedRunReport } from './views/partial-view.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, hasLostAuditPrivileges } from './auth/permissions.ts';
 import { renderPlanView } from './views/plan.ts';
-import { securityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest } from './http-messages.ts';
+import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest } from './http-messages.ts';
 import { createCachingResourceLoader } from './auth/resource-cache.ts';
 import { createRootHelperClient } from './root-helper-client.ts';
 import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from './auth/scope.ts';
@@ -32,7 +32,7 @@ import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiA
 
 export interface WebUiDependencies {
   readonly store: StateStore;
-  readonly http: Http;
+  readonly http: HttpClient;
   readonly clock: Clock;
   /** The key from which CSRF tokens are derived. Only this process knows it, and it survives restarts. */
   readonly secret: string;
@@ -77,9 +77,9 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   return async (request) => {
     const { method, path } = request;
     if (method === 'GET' && path === '/style.css')
-      return { status: 200, headers: { ...securityHeaders, 'content-type': 'text/css' }, body: pageStylesheet };
+      return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': 'text/css' }, body: pageStylesheet };
     if (method === 'GET' && path === '/script.js')
-      return { status: 200, headers: { ...securityHeaders, 'content-type': 'text/javascript' }, body: browserScript };
+      return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': 'text/javascript' }, body: browserScript };
     const host = parseHostHeader(request.headers['host']);
     const ticket = extractPveTicketFromCookies(request.headers['cookie']);
     if (ticket === undefined) return buildHtmlResponse(401, renderAccessDeniedPage('none', host, ''));

@@ -2,7 +2,7 @@
  * Plants recognisable secrets everywhere that a secret can occur: in the receivers' settings, and in the output of hosts,
  * guests, repositories and servers.
  */
-import type { SecretSourceAccess } from '../../src/config/secrets.ts';
+import type { SecretSourceReader } from '../../src/config/secrets.ts';
 import { HttpRequestError, type HttpResponse, type HttpRequest } from '../../src/ports/http.ts';
 import { MailError, type Mailer } from '../../src/ports/mail.ts';
 import type { CommandResult } from '../../src/ports/shell.ts';
@@ -39,7 +39,7 @@ export class PlantedSecrets {
     return known === undefined ? this.secret(where) : `${known[0]}-Zx9kQ`;
   }
 
-  places(): SecretSourceAccess {
+  places(): SecretSourceReader {
     return {
       env: (name) => this.env.get(name),
       credentialsFolder: '/run/credentials/proxroll.service',

@@ -3,7 +3,7 @@
  * and the operator's commands. Everything that it prints, writes, sends or starts is recorded for the test.
  */
 import { createClusterShell } from '../../src/adapters/shell/cluster-shell.ts';
-import { createBugLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
+import { createUnexpectedErrorLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
 import { createLogger } from '../../src/logging/logger.ts';
 import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
 import type { CliActions, CliEnvironment, GlobalCliOptions } from '../../src/cli/interfaces.ts';
@@ -16,7 +16,7 @@ import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cl
 import { tryRenderHtmlReport } from '../../src/cli/actions/report-files.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
-import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
+import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceReader } from '../../src/config/secrets.ts';
 import type { Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
@@ -39,7 +39,7 @@ import type { WorldSpec } from '../../sim/world/spec.ts';
 import { SimDisk } from '../../sim/runtime/store.ts';
 import { SimulationStuckError, VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 import { World } from '../../sim/world/world.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { administrator, type Acl } from '../web/fake-proxmox-login.ts';
 import { unusedPageHooks } from './fake-environment.ts';
 import { createFakePageLogin } from './page-login.ts';
@@ -51,7 +51,7 @@ export interface SimulatedProgramOptions {
   readonly ownNode: string;
   /** This is the text of the configuration file. */
   readonly config: string;
-  readonly places?: SecretSourceAccess;
+  readonly places?: SecretSourceReader;
   /** The simulated web servers are keyed by origin. */
   readonly services?: Readonly<Record<string, SimHttpService>>;
   readonly mail?: Mailer;
@@ -287,8 +287,8 @@ export class SimulatedProgram {
         logins: buildSimulatedLogins(config, logins),
         sessions: new Map(),
         version: '0.1.0',
-        onBug: createBugLogger(log),
-        stages: this.#setting.stages ?? allStages,
+        onBug: createUnexpectedErrorLogger(log),
+        stages: this.#setting.stages ?? patchRunStages,
         buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(receivers, state, peer, waitedMs),
       };
       for (const problem of problems) log.warn(formatSecretProblem(problem));

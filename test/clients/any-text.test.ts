@@ -22,7 +22,7 @@ import { formatHoldSummary, isHoldActive } from '../../src/model/cluster/hold.ts
 import { parseSocketAddress } from '../../src/model/network/listen-address.ts';
 import { createRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
-import { normalizeFileReadAsUtf8 } from '../../src/model/text/encoding.ts';
+import { normalizeUtf8DecodedText } from '../../src/model/text/encoding.ts';
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
 import { readRecordings, type CommandRecording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
@@ -40,19 +40,19 @@ const files = { certificate: '/etc/ssl/one.pem', key: '/etc/ssl/one.key' };
 /** Gives the arguments for each client function that parses text or builds a query. */
 const calls: Readonly<Record<string, Arguments>> = {
   ...same(
-    'getArgsFromDefaultsFile formatDpkgAudit wasDpkgBusyDuringAudit listPackagesInDpkgAudit findFailureCauseInLog nonEmptyLines classifyGuestCommandFailure isGenericFailureLine isInformativeLogLine tryParseJson',
+    'getArgsFromDefaultsFile formatDpkgAudit wasDpkgBusyDuringAudit listPackagesInDpkgAudit findFailureCauseInLog nonEmptyLines classifyGuestCommandFailure isFailureLineWithoutCause isInformativeLogLine tryParseJson',
     (text) => [text],
   ),
   ...same(
     'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled didCommandFailBeforeTouchingGuest stripErrorPrefix maskNumbersInKernelMessage',
     (text) => [text],
   ),
-  ...same('findErrorLines findPackageFailureCauses findInterruptedDpkgLine findInvalidConfigLine', (text) => [linesOf(text)]),
+  ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),
   ...same('parseAptProgress parseGrubEntries parseQuorumStatus parseAptSimulation', (text) => [text, source]),
   ...same('classifyAptFailure summarizeCommandOutput isFileNotFound', (text) => [failed(text)]),
   ...same('parseDiscordResponse parseGotifyResponse parseNtfyResponse parseWebhookResponse', (text) => [http(text)]),
-  ...same('describeHttpResponse classifyDeliveryResponse', (text) => [http(text), [text]]),
-  ...same('getFlagFromDefaultsFile getPropertyStringDefaultValue getPropertyStringValue getLogSinceLastStart', (text) => [text, 'size']),
+  ...same('describeHttpResponse classifyNotificationResponse', (text) => [http(text), [text]]),
+  ...same('getFlagFromDefaultsFile getPropertyStringUnnamedValue getPropertyStringValue getLogSinceLastStart', (text) => [text, 'size']),
   ...same('findBootWarnings findFailedAptHook', (text) => [text]),
   grubEnvVariableQuery: () => ['saved_entry'],
   parseGrubCommandLine: (text) => [text, '6.17.4-2-pve', source],
@@ -64,7 +64,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   truncateWithEllipsis: (text) => [text, 200],
   getChangelogSince: (text) => [text, '1:2.0-1'],
   getLastInformativeLines: (text) => [linesOf(text), 3],
-  buildRetryLaterResult: (text) => ['it is busy', http(text)],
+  buildRetryableDeliveryFailure: (text) => ['it is busy', http(text)],
   parseGuestConfig: (text) => ['qemu', linesOf(text)],
   parseJsonOutput: (text) => [z.unknown(), text, source],
   parseQueryCommandResult: (text) => [clusterMembersQuery, said(text), 'pve2'],
@@ -87,7 +87,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     () => ['one', 20],
   ),
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
-  ...same('isGuestAgentEnabled withGuestAgentEnabled', (text) => [text]),
+  ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
   guestAgentSettingQuery: () => [101],
   processCommandLineQuery: () => [101],
   guestStatusQuery: () => [guest],
@@ -106,7 +106,7 @@ const calls: Readonly<Record<string, Arguments>> = {
 };
 
 /** These functions parse no output themselves, or receive the parser as an argument. */
-const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'splitArgv']);
+const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'splitCommandLineAtSpaces']);
 
 interface Reader {
   readonly name: string;
@@ -130,7 +130,7 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   withCodes: escapeControlCharacters,
   withoutCodes: stripControlCharacters,
   withoutSecrets: redactLikelySecrets,
-  writtenThroughCommand: normalizeFileReadAsUtf8,
+  writtenThroughCommand: normalizeUtf8DecodedText,
 };
 
 const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup', 'ceph-18.2'].flatMap(readRecordings);

@@ -44,7 +44,7 @@ const mayBeSilent = new Set([
     'dnfUpgradesQuery',
     'dnfSecurityUpgradesQuery',
     'zypperUpdateCountQuery',
-    'applianceMarkerFilesQuery',
+    'applianceDetectionFilesQuery',
     'openrcStartedServicesQuery',
     'aptSettingsQuery',
     'journalWarningsQuery',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSecretCommand } from '../../src/adapters/process/secret-command.ts';
+import { readSecretFromCommand } from '../../src/adapters/process/secret-command.ts';
 import { parseConfigText } from '../../src/config/load.ts';
-import { readSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
+import { readSecrets, type SecretSourceReader } from '../../src/config/secrets.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { notificationKinds } from '../../src/model/notifications/message.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
@@ -14,7 +14,7 @@ interface Setting {
   readonly credentialsFolder?: string;
 }
 
-function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretSourceAccess {
+function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretSourceReader {
   return {
     env: (name) => env[name],
     credentialsFolder,
@@ -23,7 +23,7 @@ function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretSou
       if (found === undefined) return Promise.reject(Object.assign(new Error(`ENOENT: ${file}`), { code: 'ENOENT' }));
       return Promise.resolve(typeof found === 'string' ? { text: found, mode: 0o100600 } : found);
     },
-    run: runSecretCommand,
+    run: readSecretFromCommand,
   };
 }
 
@@ -207,7 +207,7 @@ test('mails root through sendmail by default before a run, before a reboot and w
     env: () => undefined,
     credentialsFolder: undefined,
     read: () => Promise.reject(new Error('nothing is read for it')),
-    run: runSecretCommand,
+    run: readSecretFromCommand,
   };
   const { receivers, problems } = await readSecrets(configSchema.parse({}), none);
   assert.deepEqual(problems, []);

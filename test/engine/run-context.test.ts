@@ -10,7 +10,7 @@ import { createSimNet } from '../../sim/runtime/net.ts';
 import { createSimShell } from '../../sim/runtime/shell.ts';
 import { SimDisk } from '../../sim/runtime/store.ts';
 import { threeNodeWorld } from '../../sim/world/presets.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { createTestWorld } from '../sim/test-world.ts';
 
 const arrived: RunEvent = { type: 'guest.arrived', vmid: 101, title: 'vm 101', on: 'pve1', tookMs: 1 };
@@ -36,9 +36,9 @@ async function countDiscoveriesAfter(act: (context: RunContext, sleep: (ms: numb
     random: world.random,
     store,
   };
-  const runtime = { ports, config: configSchema.parse({}), version: 'test', stages: allStages };
+  const runtime = { ports, config: configSchema.parse({}), version: 'test', stages: patchRunStages };
   let discoveries = 0;
-  const discover = () => (discoveries++, allStages.nodes.discover(runtime));
+  const discover = () => (discoveries++, patchRunStages.nodes.discover(runtime));
   const run = async (): Promise<void> => {
     const first = await discover();
     const began = {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   admitRun,
-  getOriginalTrigger,
-  type AdmissionRequest,
-  type AdmissionVerdict,
-  type AdmissionWaitProgress,
+  getOriginalRunTrigger,
+  type RunAdmissionRequest,
+  type RunAdmissionVerdict,
+  type RunStartWaitProgress,
 } from '../../src/gates/admission.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import { buildNodeStep, buildTestNodePlan, buildPackageSet, buildTestPlan } from '../plan-builders.ts';
@@ -36,9 +36,9 @@ const pausedForOperator = { phase: 'paused', paused: { code: 'reboot.deadline' }
 const pausedForWindow = { phase: 'paused', paused: { code: 'window.closed' }, plan } as const;
 
 /** The default is a timer run that needs no approval and has no findings. */
-const decide = (request: Partial<AdmissionRequest>) => admitRun({ trigger: timer, config: anyPlan, findings: [], plan, ...request });
+const decide = (request: Partial<RunAdmissionRequest>) => admitRun({ trigger: timer, config: anyPlan, findings: [], plan, ...request });
 
-const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, AdmissionVerdict['kind']]>> = {
+const verdicts: Readonly<Record<string, readonly [Partial<RunAdmissionRequest>, RunAdmissionVerdict['kind']]>> = {
   'the timer with any-plan': [{}, 'admit'],
   'the timer with any-plan and an approval of another plan': [{ approval, plan: withReboot }, 'admit'],
   'a warning': [{ findings: [warning] }, 'admit'],
@@ -113,9 +113,9 @@ test('passes on the hold, the requested digest and the findings', () => {
 });
 
 test('takes the origin of a resumed run from its journal', () => {
-  assert.deepEqual(getOriginalTrigger(timer, running), { kind: 'operator' });
-  assert.deepEqual(getOriginalTrigger(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
-  assert.deepEqual(getOriginalTrigger(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
+  assert.deepEqual(getOriginalRunTrigger(timer, running), { kind: 'operator' });
+  assert.deepEqual(getOriginalRunTrigger(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
+  assert.deepEqual(getOriginalRunTrigger(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
 });
 
 test('says how to approve, and what has changed since an approval', () => {
@@ -135,14 +135,14 @@ test('says how to approve, and what has changed since an approval', () => {
   });
 });
 
-const waited = (progress: Partial<AdmissionWaitProgress>): AdmissionWaitProgress => ({
+const waited = (progress: Partial<RunStartWaitProgress>): RunStartWaitProgress => ({
   elapsedMs: 0,
   sinceTransientMs: 0,
   window: { kind: 'always' },
   ...progress,
 });
 
-const waits: readonly [what: string, findings: readonly Finding[], Partial<AdmissionWaitProgress>, AdmissionVerdict][] = [
+const waits: readonly [what: string, findings: readonly Finding[], Partial<RunStartWaitProgress>, RunAdmissionVerdict][] = [
   ['a backup', [warning, backup], {}, { kind: 'wait', findings: [backup], isTransient: true, remainingMs: 7_200_000 }],
   ['a busy apt', [aptBusy], {}, { kind: 'wait', findings: [aptBusyBlocker], isTransient: true, remainingMs: 7_200_000 }],
   [

@@ -5,8 +5,8 @@ import {
   guestToMachineIdentity,
   nodeToMachineIdentity,
   listRequiredStorages,
-  listServedStorages,
-  listStorageConsumers,
+  listStoragesServedByMachine,
+  listGuestsUsingMachineStorage,
   providesQuorumVote,
   hostRefersToMachine,
 } from '../../src/gates/dependencies.ts';
@@ -58,13 +58,13 @@ test('finds served storages by address, by name, and by where the server was loc
       { server: '10.1.0.9', addresses: ['10.1.0.9'] },
     ],
   };
-  assert.deepEqual(listServedStorages({ name: 'box', addresses: ['192.0.2.5', '192.0.2.7'] }, cluster), ['direct', 'named']);
-  assert.deepEqual(listServedStorages({ name: 'pve2', node: 'pve2', addresses: [] }, cluster), ['onNode']);
-  assert.deepEqual(listServedStorages({ name: 'pve3', node: 'pve3', addresses: [] }, cluster), []);
-  assert.deepEqual(listServedStorages({ name: 'box', vmid: 110, addresses: [] }, cluster), ['inGuest']);
-  assert.deepEqual(listServedStorages({ name: 'box', vmid: 111, addresses: [] }, cluster), []);
-  assert.deepEqual(listServedStorages({ name: 'files', addresses: [] }, { storageServers: cluster.storageServers }), ['named']);
-  assert.deepEqual(listServedStorages({ name: 'files', addresses: [] }, {}), []);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'box', addresses: ['192.0.2.5', '192.0.2.7'] }, cluster), ['direct', 'named']);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'pve2', node: 'pve2', addresses: [] }, cluster), ['onNode']);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'pve3', node: 'pve3', addresses: [] }, cluster), []);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'box', vmid: 110, addresses: [] }, cluster), ['inGuest']);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'box', vmid: 111, addresses: [] }, cluster), []);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'files', addresses: [] }, { storageServers: cluster.storageServers }), ['named']);
+  assert.deepEqual(listStoragesServedByMachine({ name: 'files', addresses: [] }, {}), []);
 });
 
 test('a guest needs the storages of its attached disks and of the shares that it binds', () => {
@@ -94,11 +94,11 @@ test('consumers are the guests that may run and may need the storage, without th
   const cluster = { storageServers: { tank: 'nas' }, guests: knownValue(guests) };
   const nas = { name: 'nas', vmid: 110, addresses: [] };
   assert.deepEqual(
-    listStorageConsumers(nas, cluster).map(({ vmid }) => vmid),
+    listGuestsUsingMachineStorage(nas, cluster).map(({ vmid }) => vmid),
     [101, 104, 105],
   );
-  assert.deepEqual(listStorageConsumers({ ...nas, name: 'web' }, cluster), []);
-  assert.deepEqual(listStorageConsumers(nas, { ...cluster, guests: unknownValue('no answer') }), []);
+  assert.deepEqual(listGuestsUsingMachineStorage({ ...nas, name: 'web' }, cluster), []);
+  assert.deepEqual(listGuestsUsingMachineStorage(nas, { ...cluster, guests: unknownValue('no answer') }), []);
 });
 
 test('depth follows chains of storage and ends at a cycle', () => {

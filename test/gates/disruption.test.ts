@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assessMachineDowntime, type MachineDependency, type DisruptionVerdict } from '../../src/gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../src/gates/disruption.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const proceed = { kind: 'proceed' } as const;
 const peer = (address: string, answers: boolean) => ({ address, answers });
 
-const cases: readonly (readonly [title: string, MachineDependency, DisruptionVerdict])[] = [
+const cases: readonly (readonly [title: string, MachineDependency, MachineDowntimeVerdict])[] = [
   ['allows a storage server that nobody uses', { kind: 'storage', consumers: [] }, proceed],
   [
     'refuses a storage server with running consumers',

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  assessRecovery,
+  findPostRestartHealthProblem,
   hasRunFailuresOrHealthProblems,
-  isUnrelatedStorageOutage,
+  isStorageOutageUnrelatedToReboot,
   listDownNodesAndGuests,
-  omitCoveredProbes,
+  omitDuplicateGuestProbes,
   type ProbeResult,
 } from '../../src/gates/recovery.ts';
 import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
@@ -14,7 +14,7 @@ import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
 import { storage } from '../builders.ts';
 
 const assess = (expected: readonly string[], ...results: readonly ProbeResult[]) =>
-  assessRecovery({ subject: 'vm 101', expected, observed: knownValue(results) });
+  findPostRestartHealthProblem({ subject: 'vm 101', expected, observed: knownValue(results) });
 
 test('treats a guest as recovered when every probe that passed before passes again', () => {
   assert.equal(assess(['guest-agent', 'tcp://:80'], { name: 'tcp://:80' }, { name: 'guest-agent' }), undefined);
@@ -32,7 +32,7 @@ test('names every probe that fails or has no result', () => {
 });
 
 test('does not treat a guest as recovered if it cannot be checked', () => {
-  assert.deepEqual(assessRecovery({ subject: 'vm 101', expected: [], observed: unknownValue('pve2 is silent') }), {
+  assert.deepEqual(findPostRestartHealthProblem({ subject: 'vm 101', expected: [], observed: unknownValue('pve2 is silent') }), {
     subject: 'vm 101',
     problem: 'it could not be checked (pve2 is silent)',
   });
@@ -49,11 +49,11 @@ const storageCases: readonly (readonly [title: string, onOtherNode: Partial<Stor
 for (const [title, onOtherNode, unrelated] of storageCases)
   test(`${title} ${unrelated ? 'is not' : 'is'} attributed to a rebooted node`, () => {
     const rows = [storage('pve1', 'backup', asleep), storage('pve2', 'backup', onOtherNode), storage('pve1', 'local')];
-    assert.equal(isUnrelatedStorageOutage('backup', rows), unrelated);
+    assert.equal(isStorageOutageUnrelatedToReboot('backup', rows), unrelated);
   });
 
 test('attributes a storage without a status to a rebooted node', () => {
-  assert.equal(isUnrelatedStorageOutage('backup', [storage('pve1', 'other', asleep)]), false);
+  assert.equal(isStorageOutageUnrelatedToReboot('backup', [storage('pve1', 'other', asleep)]), false);
 });
 
 const changeFor = (vmid: number) => ({ vmid, guest: 'qemu', title: `vm ${vmid}`, home: 'pve1' }) as const;
@@ -94,6 +94,11 @@ test('keeps a check that passed before the node rebooted but not before the gues
   const web = { vmid: 120, kind: 'lxc', title: 'ct 120 (web)', probes: ['tcp://:22', 'tcp://:80'] } as const;
   const other = { subject: 'nas', expected: ['tcp://:80'] };
   const patched = { subject: 'ct 120 (web)', expected: ['its shell', 'tcp://:22'] };
-  assert.deepEqual(omitCoveredProbes(web, [other, patched]), { vmid: 120, kind: 'lxc', title: 'ct 120 (web)', probes: ['tcp://:80'] });
-  assert.deepEqual(omitCoveredProbes(web, [other]).probes, ['tcp://:22', 'tcp://:80']);
+  assert.deepEqual(omitDuplicateGuestProbes(web, [other, patched]), {
+    vmid: 120,
+    kind: 'lxc',
+    title: 'ct 120 (web)',
+    probes: ['tcp://:80'],
+  });
+  assert.deepEqual(omitDuplicateGuestProbes(web, [other]).probes, ['tcp://:22', 'tcp://:80']);
 });

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   decideRollback,
-  isCausedByUpgrade,
+  isGuestFailureCausedByUpgrade,
   isStartFailureCausedByUpgrade,
-  type RollbackFacts,
+  type RollbackDecisionInput,
   type RollbackRefusal,
 } from '../../src/gates/rollback.ts';
 import { pauseCodes } from '../../src/model/run/pause.ts';
 
-const prompt: RollbackFacts = {
+const prompt: RollbackDecisionInput = {
   setting: true,
   isHaManaged: false,
   isSnapshotOfThisRun: true,
@@ -22,7 +22,7 @@ for (const snapshotAgeMs of [0, 120_000, 1_800_000])
     assert.deepEqual(decideRollback({ ...prompt, snapshotAgeMs }), { allowed: true });
   });
 
-const refusals: readonly (readonly [title: string, facts: Partial<RollbackFacts>, reason: RollbackRefusal])[] = [
+const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisionInput>, reason: RollbackRefusal])[] = [
   ['with snapshot: keep', { setting: 'keep' }, 'not-enabled'],
   ['with snapshot: false', { setting: false }, 'not-enabled'],
   ['of an HA guest', { isHaManaged: true }, 'ha-managed'],
@@ -41,17 +41,17 @@ for (const [title, facts, reason] of refusals)
 
 test('blames the upgrade only for broken packages, a failed restart and a failed verification', () => {
   assert.deepEqual(
-    pauseCodes.filter((code) => isCausedByUpgrade({ code, hasUpgradeStarted: true, isVerified: false })),
+    pauseCodes.filter((code) => isGuestFailureCausedByUpgrade({ code, hasUpgradeStarted: true, isVerified: false })),
     ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'],
   );
 });
 
 test('does not blame an upgrade that never started', () => {
-  assert.equal(isCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: false, isVerified: false }), false);
+  assert.equal(isGuestFailureCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: false, isVerified: false }), false);
 });
 
 test('does not blame the upgrade for a failure after the guest was verified', () => {
-  assert.equal(isCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: true, isVerified: true }), false);
+  assert.equal(isGuestFailureCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: true, isVerified: true }), false);
 });
 
 test('blames the upgrade for a failed start only in a container whose node has no known problem', () => {

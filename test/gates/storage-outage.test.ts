@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { forecastStorageOutages, listRemoteStorageConsumersToStop, type StorageConsumerOutcome } from '../../src/gates/storage-outage.ts';
+import {
+  forecastStorageOutages,
+  listGuestsToStopForStorageOutage,
+  type GuestOutcomeInStorageOutage,
+} from '../../src/gates/storage-outage.ts';
 import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
@@ -25,22 +29,23 @@ const summarize = (seen: ClusterState, by_vmid: Readonly<Record<number, GuestPol
     fates: consumers.map(({ guest: { vmid }, fate }) => `${vmid} ${fate}`),
   }));
 
-const fates: readonly (readonly [server: GuestPolicy, consumer: GuestPolicy, node: string, isHa: boolean, StorageConsumerOutcome])[] = [
-  ['shutdown', 'migrate', 'pve1', false, 'stalled'],
-  ['shutdown', 'migrate', 'pve2', false, 'stalled'],
-  ['shutdown', 'restart', 'pve2', false, 'stalled'],
-  ['shutdown', 'shutdown', 'pve1', false, 'stopped'],
-  ['shutdown', 'shutdown', 'pve2', false, 'stopped'],
-  ['shutdown', 'shutdown', 'pve2', true, 'stopped'],
-  ['shutdown', 'shutdown', 'pve1', true, 'stalled'],
-  ['shutdown', 'leave', 'pve1', false, 'accepted'],
-  ['shutdown', 'leave', 'pve2', false, 'accepted'],
-  ['leave', 'leave', 'pve2', false, 'rebooted'],
-  ['leave', 'leave', 'pve1', false, 'accepted'],
-  ['leave', 'shutdown', 'pve1', false, 'stopped'],
-  ['restart', 'shutdown', 'pve1', false, 'stalled'],
-  ['restart', 'leave', 'pve1', false, 'accepted'],
-];
+const fates: readonly (readonly [server: GuestPolicy, consumer: GuestPolicy, node: string, isHa: boolean, GuestOutcomeInStorageOutage])[] =
+  [
+    ['shutdown', 'migrate', 'pve1', false, 'stalled'],
+    ['shutdown', 'migrate', 'pve2', false, 'stalled'],
+    ['shutdown', 'restart', 'pve2', false, 'stalled'],
+    ['shutdown', 'shutdown', 'pve1', false, 'stopped'],
+    ['shutdown', 'shutdown', 'pve2', false, 'stopped'],
+    ['shutdown', 'shutdown', 'pve2', true, 'stopped'],
+    ['shutdown', 'shutdown', 'pve1', true, 'stalled'],
+    ['shutdown', 'leave', 'pve1', false, 'accepted'],
+    ['shutdown', 'leave', 'pve2', false, 'accepted'],
+    ['leave', 'leave', 'pve2', false, 'rebooted'],
+    ['leave', 'leave', 'pve1', false, 'accepted'],
+    ['leave', 'shutdown', 'pve1', false, 'stopped'],
+    ['restart', 'shutdown', 'pve1', false, 'stalled'],
+    ['restart', 'leave', 'pve1', false, 'accepted'],
+  ];
 
 for (const [server, policy, node, isHa, fate] of fates)
   test(`with a NAS VM set to ${server}, ${isHa ? 'an HA' : 'a'} consumer on ${node} set to ${policy} is ${fate}`, () => {
@@ -91,7 +96,7 @@ test('the quorum device on another node is never taken down with the storage', (
 
 test('lists only the consumers on other nodes that may be shut down', () => {
   const seen = cluster([consumer(101, 'pve1'), consumer(102, 'pve2'), consumer(103, 'pve3'), nas()]);
-  const stopped = listRemoteStorageConsumersToStop(pve2, seen, policies({ 110: 'shutdown', 101: 'shutdown', 102: 'shutdown' }));
+  const stopped = listGuestsToStopForStorageOutage(pve2, seen, policies({ 110: 'shutdown', 101: 'shutdown', 102: 'shutdown' }));
   assert.deepEqual(
     stopped.map(({ vmid }) => vmid),
     [101],

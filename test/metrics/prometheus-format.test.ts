@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ClusterMetrics } from '../../src/model/metrics.ts';
 import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import {
   forecastNextRun,
   buildMetrics,
@@ -107,7 +107,7 @@ const unplanned: readonly [which: string, config: object, isScheduled: boolean, 
 for (const [which, config, isScheduled, left] of unplanned)
   test(`a reboot that is due and that no run will do must be told: ${which}`, async () => {
     const coming = forecastNextRun(
-      { stages: allStages, config: configSchema.parse({ guests: { default: 'shutdown' }, ...config }) },
+      { stages: patchRunStages, config: configSchema.parse({ guests: { default: 'shutdown' }, ...config }) },
       due,
       isScheduled,
     );

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFileStore } from '../../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../../src/adapters/files/file-store.ts';
 import { createSystemClock, createSystemRandom } from '../../src/adapters/process/system-clock.ts';
 import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
 import type { CliEnvironment } from '../../src/cli/interfaces.ts';
@@ -13,7 +13,7 @@ import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Shell } from '../../src/ports/shell.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { unusedPageHooks } from '../cli/fake-environment.ts';
 
 const [folder = '', speed = '60'] = process.argv.slice(2);
@@ -63,10 +63,10 @@ const ports = {
   net: { connect: never, lookUp: never, fetchCertificateChain: never },
   clock,
   random: createSystemRandom(),
-  store: createFileStore(folder),
+  store: createFileStateStore(folder),
 };
 const actions = createCliActions(
-  { ports, config, version: '0.1.0', stages: allStages },
+  { ports, config, version: '0.1.0', stages: patchRunStages },
   {
     globals: { debug: false },
     redact: (text) => text,

@@ -6,7 +6,7 @@
 import { cpSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as passes } from 'node:timers/promises';
-import { createFileStore } from '../../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../../src/adapters/files/file-store.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
 import { SimAgent } from '../../sim/runtime/agent.ts';
@@ -15,7 +15,7 @@ import { SimDisk } from '../../sim/runtime/store.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 import { World } from '../../sim/world/world.ts';
 import { fiveNodeWorld } from '../../sim/world/presets.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 
 // It shares a terminal with whoever follows it, which the real service never does: ^C is not meant for it.
 process.on('SIGINT', () => undefined);
@@ -44,11 +44,11 @@ async function run(seed: number, atMs: number, pace?: number): Promise<ReadonlyM
         {
           ports: {
             ...ports,
-            store: pace === undefined ? store : createFileStore(folder, (name) => process.stderr.write(`lost ${name}\n`)),
+            store: pace === undefined ? store : createFileStateStore(folder, (name) => process.stderr.write(`lost ${name}\n`)),
           },
           config,
           version: '0.1.0',
-          stages: allStages,
+          stages: patchRunStages,
         },
         {
           only: [],

@@ -7,7 +7,7 @@ import { SeededRandom } from '../../sim/runtime/random.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 import { World } from '../../sim/world/world.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 
 export interface Simulation {
   readonly world: WorldSpec;
@@ -36,7 +36,7 @@ export async function simulateRunForReport({
     ownNode,
     main: (ports) =>
       startOrResumeRun(
-        { ports, config: configSchema.parse(config), version: '0.1.0', stages: allStages },
+        { ports, config: configSchema.parse(config), version: '0.1.0', stages: patchRunStages },
         {
           only: [],
           trigger: { kind: 'operator' },

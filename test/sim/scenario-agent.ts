@@ -2,7 +2,7 @@
 import { configSchema } from '../../src/config/schema.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import { formatHoldStatus } from '../../src/model/cluster/hold.ts';
-import { formatTimerWaitingForBlockers } from '../../src/report/status/last-start.ts';
+import { formatScheduledRunWaitMessage } from '../../src/report/status/last-start.ts';
 import { formatRunEvent, formatFindingLogLines } from '../../src/logging/run-log.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
 import type { RunEventListener } from '../../src/engine/run-context.ts';
@@ -11,7 +11,7 @@ import { prepareRunTrigger } from '../../sim/scenario/run-trigger.ts';
 import { toAgentExit, rethrowMachineBug } from '../../sim/rehearsal/simulated-run.ts';
 import { setUpScenarioReporting } from './scenario-reporting.ts';
 import type { AgentMain } from '../../sim/scenario/runner.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 
 export const runProxrollAgent: AgentMain = async (ports, life) => {
   const config = configSchema.parse(life.config);
@@ -22,7 +22,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
       logins: buildSimulatedLogins(config),
       sessions: new Map(),
       version: '0.1.0',
-      stages: allStages,
+      stages: patchRunStages,
       onBug: rethrowMachineBug,
     },
     life,
@@ -35,7 +35,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   const outcome = await startOrResumeRun(site, {
     only: life.only,
     trigger,
-    onWait: (findings, remainingMs) => life.say(formatTimerWaitingForBlockers(findings, remainingMs)),
+    onWait: (findings, remainingMs) => life.say(formatScheduledRunWaitMessage(findings, remainingMs)),
     stop: life.stop,
     onEvent,
     onClusterState: (snapshot) => outward.onClusterState(snapshot),

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { Exit } from '../../src/cli/exit-codes.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
-import { allStages } from '../../src/stages/index.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { bulbs, lamps } from './lamps/stage.ts';
 
 const three = presetWorlds['three-nodes'] ?? { nodes: {} };
 
 function cluster(debug = false): Promise<SimulatedProgram> {
-  return SimulatedProgram.make({ world: three, ownNode: 'pve1', config: '{}', debug, stages: { ...allStages, later: [lamps] } });
+  return SimulatedProgram.make({ world: three, ownNode: 'pve1', config: '{}', debug, stages: { ...patchRunStages, later: [lamps] } });
 }
 
 beforeEach(() => {

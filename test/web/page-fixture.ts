@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createFileStore } from '../../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../../src/adapters/files/file-store.ts';
 import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
 import type { WebUiResponse, WebUiRequest } from '../../src/web/http-messages.ts';
-import type { WebUiPrivilegedData, WebUiActionResult, WebUiActionRequest } from '../../src/web/page-actions.ts';
+import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from '../../src/web/page-actions.ts';
 import type { StateStore } from '../../src/ports/store.ts';
 import { getJournalPath } from '../../src/engine/journal/journal.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
@@ -28,7 +28,7 @@ const guests = [
 interface Options {
   readonly accounts?: Accounts;
   readonly answer?: (request: WebUiActionRequest) => WebUiActionResult;
-  readonly root?: WebUiPrivilegedData;
+  readonly root?: WebUiRootOnlyData;
   /** Whether the service works on the run. */
   readonly isServiceActive?: boolean;
   /** How long the last entry is ago. */
@@ -58,7 +58,7 @@ export interface Answering {
 
 export async function answering(entries: readonly JournalEntry[], options: Options = {}): Promise<Answering> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-page-'));
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await writeRun(store, entries);
   const login = await startFakeProxmoxLogin({ accounts: options.accounts, guests, wrongTicketMs: 50 });
   const asked: WebUiActionRequest[] = [];

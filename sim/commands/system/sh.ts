@@ -4,11 +4,11 @@
  */
 import { aptStatusWrapperScript } from '../../../src/stages/debian/clients/apt-status.ts';
 import { cephBaseArgv } from '../../../src/stages/pve/clients/ceph/command.ts';
-import { rebootGuardScript } from '../../../src/stages/pve/clients/reboot-guard.ts';
+import { rebootAlertTimerScript } from '../../../src/stages/pve/clients/reboot-guard.ts';
 import { startDetachedJobScript, detachedJobStateScript } from '../../../src/stages/os-patching/clients/detached-job.ts';
 import { bootIdScript, uptimeScript } from '../../../src/clients/linux/host.ts';
 import { waitForUnitScript, newUnitLogLinesScript, unitLogScript } from '../../../src/clients/linux/systemd.ts';
-import { rebootGuardUnitName } from '../../../src/clients/linux/unit-names.ts';
+import { rebootTimeoutAlertUnitName } from '../../../src/clients/linux/unit-names.ts';
 import { containerRestartScript } from '../../../src/clients/proxmox/guests/qm-pct.ts';
 import { snapshotRepairScripts } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -45,10 +45,10 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
     return printUnitStart(process, '/proc/uptime', 'SoftRebootsCount,UserspaceTimestampMonotonic');
   if (flag === '-c' && script === startDetachedJobScript) return startJob(process);
   if (flag === '-c' && script === detachedJobStateScript) return printJobStatus(process);
-  if (flag !== '-c' || script !== rebootGuardScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
+  if (flag !== '-c' || script !== rebootAlertTimerScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
   const { world, node } = process;
   // The curl configuration has one URL for each receiver.
-  const messages = `/run/${rebootGuardUnitName(run)}`;
+  const messages = `/run/${rebootTimeoutAlertUnitName(run)}`;
   const receivers = node.files.get(messages)?.match(/^url = /gm)?.length ?? 0;
   node.files.delete(messages);
   world.log.record({ type: 'guard.spoke', node: node.name, awaited, run, told: receivers });

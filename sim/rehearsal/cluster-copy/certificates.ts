@@ -3,8 +3,8 @@ import type { CertificateConfig, MachineReference } from '../../../src/config/se
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { wildcardToProbeHostname } from '../../../src/stages/certificates/x509.ts';
-import { isUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
-import { getShortStepKind } from '../../../src/model/plan/step.ts';
+import { isSkippedAsUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
+import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, NodeSpec, WorldSpec } from '../../world/spec.ts';
 
 type TlsParts = Pick<OsSpec, 'authority' | 'tls' | 'manager'>;
@@ -15,7 +15,7 @@ const dayMs = 86_400_000;
 export function omitSkippedCertificates(config: Config, { machines = [], left }: Plan): Config {
   const stays = (name: string): boolean =>
     machines.some(({ steps }) => steps.some(({ certificate }) => certificate === name)) ||
-    left.some((skipped) => skipped.subject === `certificate ${name}` && isUpToDate(skipped));
+    left.some((skipped) => skipped.subject === `certificate ${name}` && isSkippedAsUpToDate(skipped));
   return { ...config, certificates: Object.fromEntries(Object.entries(config.certificates).filter(([name]) => stays(name))) };
 }
 
@@ -37,7 +37,7 @@ export function addCertificatesToWorld(
   };
   for (const [name, settings] of Object.entries(config.certificates)) {
     const steps = machines.find((track) => track.steps.some(({ certificate }) => certificate === name))?.steps ?? [];
-    const leftMs = steps.some(({ kind }) => getShortStepKind(kind) === 'issue') ? dayMs : 300 * dayMs;
+    const leftMs = steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'issue') ? dayMs : 300 * dayMs;
     const { on, user, certificate, key, provisioner } = settings.ca;
     if (on !== undefined) addToHost(on, { authority: { user, certificate, key, step: provisioner !== undefined } });
     const { files, npm } = settings;

@@ -2,7 +2,7 @@
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { exporterNames, getExporterPackageName } from '../../../src/model/packages/exporter.ts';
-import { isUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
+import { isSkippedAsUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
 import type { OsSpec, WorldSpec } from '../../world/spec.ts';
 
 /** Removes skipped exporters, and settings that the copy cannot reproduce, from the configuration. */
@@ -58,5 +58,5 @@ function getExporterPlanStatus(
   const matchesTitle = (title: string): boolean =>
     title === `${kind} exporter on ${target}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
   if (machines.some(({ node }) => matchesTitle(node))) return 'planned';
-  return left.some((skipped) => isUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'settled' : 'left';
+  return left.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'settled' : 'left';
 }

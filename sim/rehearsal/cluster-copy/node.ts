@@ -8,7 +8,7 @@ import type { PackageSet } from '../../../src/model/packages/package-set.ts';
 import type { QueryResult } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { getMajorVersion } from '../../../src/model/packages/version.ts';
-import { clusterCompatibilityPackages } from '../../../src/clients/apt/dpkg.ts';
+import { packagesComparedBetweenNodes } from '../../../src/clients/apt/dpkg.ts';
 import { getMinArcBytes } from '../../hosts/memory.ts';
 import { defaultHostMemoryBytes } from '../../hosts/node.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
@@ -236,7 +236,7 @@ function getHostPveMajor(facts: HostFacts, codename: string | undefined): PveMaj
 /** Copies the versions that determine compatibility, and marks packages that the plan newly installs as absent. */
 function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefined): Readonly<Record<string, string>> {
   const known = facts.versions.known ? facts.versions.value : undefined;
-  const versions = known === undefined ? {} : Object.fromEntries(clusterCompatibilityPackages.map((name) => [name, known[name] ?? '']));
+  const versions = known === undefined ? {} : Object.fromEntries(packagesComparedBetweenNodes.map((name) => [name, known[name] ?? '']));
   const manager = facts.pveVersion.known ? { 'pve-manager': extractPveVersion(facts.pveVersion.value) } : {};
   const fresh = (pending?.changes ?? []).filter((change) => change.from === undefined).map((change) => [change.name, ''] as const);
   const kexec = facts.fastRestarts?.hasKexec.known === true && facts.fastRestarts.hasKexec.value ? { 'kexec-tools': '1:2.0.29' } : {};

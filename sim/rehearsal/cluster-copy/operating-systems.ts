@@ -9,8 +9,8 @@ import {
   type MachineConfig,
 } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
-import { getShortStepKind } from '../../../src/model/plan/step.ts';
+import { isSkippedAsUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
+import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
 
 /** Machines that the plan skips get no operating system, so they are unreachable in the copy too. */
@@ -19,7 +19,7 @@ export function addOperatingSystemsToWorld(
   { machines = [], left }: Plan,
   config: Pick<Config, 'guests' | 'machines'>,
 ): WorldSpec {
-  const needsNoUpdate = (title: string): boolean => left.some((skipped) => isUpToDate(skipped) && skipped.subject === title);
+  const needsNoUpdate = (title: string): boolean => left.some((skipped) => isSkippedAsUpToDate(skipped) && skipped.subject === title);
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const [vmid, name] = [Number(id), spec.name ?? ''];
     if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];
@@ -41,7 +41,7 @@ export function addOperatingSystemsToWorld(
  * @param track The machine's plan, or `undefined` if it is up to date.
  */
 function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
-  const stepKinds = track?.steps.map((step) => getShortStepKind(step.kind)) ?? [];
+  const stepKinds = track?.steps.map((step) => getStepKindWithoutStage(step.kind)) ?? [];
   const isApt = stepKinds.every((word) => !/^(dnf|apk)-/.test(word));
   const servesFiles = kind !== 'pbs' && stepKinds.includes('close');
   return {

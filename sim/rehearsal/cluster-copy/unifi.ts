@@ -1,8 +1,8 @@
 /** Copies the UniFi devices in a real cluster's plan, with the firmware that each would get. */
 import { listUnifiControllers } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
-import { getShortStepKind } from '../../../src/model/plan/step.ts';
+import { isSkippedAsUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
+import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { UnifiControllerSpec, UnifiDeviceSpec, WorldSpec } from '../../world/spec.ts';
 
 export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Plan, config: Pick<Config, 'machines'>): WorldSpec {
@@ -26,7 +26,7 @@ export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Pla
  */
 function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDeviceSpec {
   const { version, isWayOut, model } = track?.steps[0]?.device ?? {};
-  const isConsole = version === undefined && track?.steps.some(({ kind }) => getShortStepKind(kind) === 'backup') === true;
+  const isConsole = version === undefined && track?.steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'backup') === true;
   return {
     name,
     type: isConsole ? 'udm' : isWayOut === true ? 'ugw' : 'uap',
@@ -39,7 +39,7 @@ function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDev
 /** Removes skipped devices from the configuration, because the copy cannot reproduce why they were skipped. */
 export function omitSkippedDevices(config: Config, { machines = [], left }: Plan): Config {
   const stays = (name: string): boolean =>
-    machines.some(({ node }) => node === name) || left.some((skipped) => skipped.subject === name && isUpToDate(skipped));
+    machines.some(({ node }) => node === name) || left.some((skipped) => skipped.subject === name && isSkippedAsUpToDate(skipped));
   const kept = Object.entries(config.machines).flatMap(([name, machine]): readonly (readonly [string, Config['machines'][string]])[] => {
     if (machine.kind !== 'unifi') return [[name, machine]];
     const devices = Object.fromEntries(Object.entries(machine.devices).filter(([, called]) => stays(called)));

@@ -29,7 +29,7 @@ const TEMPORARY = /^\..*\.tmp$/;
  * @param folder The state folder. It is created, with its parents, on the first write.
  * @param onLockLost Called if a lock is lost because the process holding it was killed.
  */
-export function createFileStore(folder: string, onLockLost: (name: string) => void = () => {}): StateStore {
+export function createFileStateStore(folder: string, onLockLost: (name: string) => void = () => {}): StateStore {
   const pendingWrites = new Map<string, Promise<void>>();
 
   /** Runs the writes to one file in order. A failed write does not block the next one. */

@@ -12,7 +12,7 @@ import {
   HttpRequestError,
   maxResponseBodyLength,
   getUrlOrigin,
-  type Http,
+  type HttpClient,
   type HttpResponse,
   type HttpErrorKind,
   type HttpRequest,
@@ -24,7 +24,7 @@ import type { ServerAddress } from '../../ports/net.ts';
  *
  * @param accepted Returns the certificate fingerprint that the administrator has trusted for an origin.
  */
-export function createHttpClient(accepted: (origin: string) => Promise<string | undefined> = () => Promise.resolve(undefined)): Http {
+export function createHttpClient(accepted: (origin: string) => Promise<string | undefined> = () => Promise.resolve(undefined)): HttpClient {
   return {
     async send(request) {
       const signal = AbortSignal.timeout(request.deadlineMs);

@@ -8,7 +8,7 @@ import { NetworkProbeError, type DnsQuestion, type NetworkProbe, type ServerAddr
 import type { RandomSource } from '../../ports/ports.ts';
 import { openUnverifiedTlsSocket } from './http-client.ts';
 
-export function createNetworkClient(random: RandomSource): NetworkProbe {
+export function createNetworkProbeClient(random: RandomSource): NetworkProbe {
   return {
     connect: (server, deadlineMs) =>
       withTimeout(server, deadlineMs, (signal) => openTcpSocket(server, signal).then((socket) => void socket.destroy())),

@@ -5,7 +5,7 @@
 import type { Result } from 'execa';
 import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from '../shell/environment.ts';
-import { KILL_DELAY_MS, signalProcessGroup } from './process-group.ts';
+import { SIGTERM_TO_SIGKILL_DELAY_MS, signalProcessGroup } from './process-group.ts';
 
 export interface LocalProgramOptions {
   readonly timeoutMs?: number;
@@ -58,7 +58,7 @@ export async function runLocalProgram(
     extendEnv: false,
     input,
     timeout: timeoutMs,
-    forceKillAfterDelay: KILL_DELAY_MS,
+    forceKillAfterDelay: SIGTERM_TO_SIGKILL_DELAY_MS,
     maxBuffer: DEFAULT_MAX_OUTPUT_BYTES,
     stripFinalNewline: false,
     reject: false,
@@ -70,7 +70,7 @@ export async function runLocalProgram(
   const closePipes = setTimeout(() => {
     subprocess.stdout.destroy();
     subprocess.stderr.destroy();
-  }, timeoutMs + KILL_DELAY_MS);
+  }, timeoutMs + SIGTERM_TO_SIGKILL_DELAY_MS);
   const result = await subprocess;
   clearTimeout(closePipes);
 

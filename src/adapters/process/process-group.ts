@@ -2,7 +2,7 @@
 import type { Clock } from '../../ports/clock.ts';
 
 /** How long a process gets between SIGTERM and SIGKILL. */
-export const KILL_DELAY_MS = 2000;
+export const SIGTERM_TO_SIGKILL_DELAY_MS = 2000;
 
 /**
  * Sends SIGTERM to a process group, followed by SIGKILL if it does not exit in time. The function does not wait after SIGKILL, because a
@@ -10,7 +10,7 @@ export const KILL_DELAY_MS = 2000;
  */
 export async function killProcessGroup(clock: Clock, leader: number | undefined): Promise<void> {
   if (leader === undefined || !signalProcessGroup(leader, 'SIGTERM')) return;
-  const until = clock.elapsed() + KILL_DELAY_MS;
+  const until = clock.elapsed() + SIGTERM_TO_SIGKILL_DELAY_MS;
   while (clock.elapsed() < until) {
     await clock.sleep(20);
     if (!signalProcessGroup(leader, 0)) return;

@@ -8,7 +8,7 @@ import { LocalProgramError, runLocalProgram } from './local-program.ts';
  *
  * @throws Error with the reason for the failure. The message never includes the program's stdout.
  */
-export async function runSecretCommand(command: readonly string[], timeoutMs = 30_000): Promise<string> {
+export async function readSecretFromCommand(command: readonly string[], timeoutMs = 30_000): Promise<string> {
   const env = { ...process.env, HOME: homedir(), LC_ALL: 'C' };
   const { exitCode, stdout, stderr } = await runLocalProgram(command, { env, timeoutMs, foreground: true }).catch((error: unknown) => {
     throw error instanceof LocalProgramError ? new Error(error.detail) : error;

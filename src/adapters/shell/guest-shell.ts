@@ -19,17 +19,17 @@ import {
   type ShellCommand,
   type Host,
   type Shell,
-  type GuestAccessViaNode,
+  type GuestExecRoute,
 } from '../../ports/shell.ts';
 import { wrapToRunOutsideSandbox } from '../../clients/linux/sandbox.ts';
 import { getRemoteTimeoutS, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 import {
-  BatchOutputParser,
-  MarkedOutputParser,
-  createOutputMarker,
-  buildOutputLimitResult,
+  CommandBatchOutputParser,
+  DelimitedOutputParser,
+  createRandomOutputDelimiter,
+  buildOutputTooLargeResult,
   formatOutputLimitError,
-  runBatchesUntilComplete,
+  runAllCommandsInBatches,
   type NonEmptyCommandList,
 } from './marked-output.ts';
 import { buildCommandBatchScript, buildSingleCommandScript } from './remote-script.ts';
@@ -101,7 +101,7 @@ export function createGuestShell(
 
   const runInContainer = async (
     host: Host,
-    { node, vmid }: GuestAccessViaNode,
+    { node, vmid }: GuestExecRoute,
     guestArgv: Argv,
     request: GuestScript,
   ): Promise<CommandResult> => {
@@ -124,7 +124,7 @@ export function createGuestShell(
     return result;
   };
 
-  const runInVm = async (host: Host, { node, vmid }: GuestAccessViaNode, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
+  const runInVm = async (host: Host, { node, vmid }: GuestExecRoute, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
     const { effect, stdin, deadlineMs, maxOutputBytes } = request;
     const accessKey = `${node.name} qemu`;
     let outcome: GuestAgentExecResult | undefined;
@@ -181,18 +181,18 @@ export function createGuestShell(
   };
 
   const runBatch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
-    const mark = createOutputMarker(random);
+    const mark = createRandomOutputDelimiter(random);
     const [{ argv }] = commands;
     // Each command has its own timeout inside the guest, but the whole batch is limited to the longest of them.
     const deadlineMs = Math.max(...commands.map((command) => command.deadlineMs));
     const maxOutputBytes = Math.max(2 * DEFAULT_MAX_OUTPUT_BYTES, ...commands.map((command) => command.maxOutputBytes ?? 0));
     const script = buildCommandBatchScript(commands.map(extendTimeout), 'none');
     const result = await runInGuest(host, { argv, script, mark, stdin: `${mark}\n`, effect: 'reads', deadlineMs, maxOutputBytes });
-    const output = new BatchOutputParser(mark, commands);
+    const output = new CommandBatchOutputParser(mark, commands);
     const results = [...output.push('stdout', Buffer.from(result.stdout)), ...output.push('stderr', Buffer.from(result.stderr))];
     if (!output.hasStarted) throw createNotStartedError(host, argv, result);
     const current = commands[results.length];
-    if (current !== undefined && output.tooLong) results.push(buildOutputLimitResult(current));
+    if (current !== undefined && output.tooLong) results.push(buildOutputTooLargeResult(current));
     else if (current !== undefined) {
       const detail = `the guest's shell exited after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
       throw new ShellError('no-answer', host.name, current.argv, detail);
@@ -202,7 +202,7 @@ export function createGuestShell(
 
   return {
     async run(host, command) {
-      const mark = createOutputMarker(random);
+      const mark = createRandomOutputDelimiter(random);
       const { maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES } = command;
       const result = await runInGuest(host, {
         ...command,
@@ -211,7 +211,7 @@ export function createGuestShell(
         maxOutputBytes,
       });
       const [stdout, stderr] = [result.stdout, result.stderr].map((text) => {
-        const output = new MarkedOutputParser(mark, 1, () => maxOutputBytes);
+        const output = new DelimitedOutputParser(mark, 1, () => maxOutputBytes);
         const started = output.push(Buffer.from(text)).length > 0;
         if (output.tooLong) throw new ShellError('no-answer', host.name, command.argv, formatOutputLimitError(command));
         return started ? output.rest().toString('utf8') : undefined;
@@ -219,7 +219,7 @@ export function createGuestShell(
       if (stdout === undefined || stderr === undefined) throw createNotStartedError(host, command.argv, result);
       return { ...result, stdout, stderr };
     },
-    runAll: (host, commands) => runBatchesUntilComplete(commands, (remaining) => runBatch(host, remaining)),
+    runAll: (host, commands) => runAllCommandsInBatches(commands, (remaining) => runBatch(host, remaining)),
     disconnect: () => Promise.resolve(),
   };
 }
@@ -242,7 +242,7 @@ function extendTimeout(command: ShellCommand): ShellCommand {
   return { ...command, deadlineMs: command.deadlineMs + toolOverheadMs };
 }
 
-function getGuestRoute({ name, through }: Host): GuestAccessViaNode {
+function getGuestRoute({ name, through }: Host): GuestExecRoute {
   if (through === undefined) throw new Error(`${name} is not a guest`);
   return through;
 }

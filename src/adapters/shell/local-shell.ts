@@ -9,7 +9,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type CommandResult, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
 import { startDeadline } from './deadline.ts';
 import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
-import { assertReadOnlyCommands, getFailureForSigkillExit, buildOutputLimitResult, formatOutputLimitError } from './marked-output.ts';
+import { assertReadOnlyCommands, getFailureIfKilledBySigkill, buildOutputTooLargeResult, formatOutputLimitError } from './marked-output.ts';
 import { killProcessGroup, signalProcessGroup } from '../process/process-group.ts';
 
 /**
@@ -67,7 +67,7 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
     case 'timeout':
       throw fail('no-answer', `no answer within ${formatDuration(deadlineMs)}, so the command was killed`);
     case 'too-long':
-      if (onKilled === 'answers') return { ...buildOutputLimitResult(command), tookMs: clock.elapsed() - started };
+      if (onKilled === 'answers') return { ...buildOutputTooLargeResult(command), tookMs: clock.elapsed() - started };
       throw fail('no-answer', formatOutputLimitError(command));
     case 'not-started':
       if (end.error.code === 'ENOENT') return result(127, `${argv[0]}: not found\n`);
@@ -77,7 +77,7 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
       if (end.signal === null) return result(end.exitCode ?? 1);
       if (onKilled === 'fails') throw fail('no-answer', `the command was killed by ${end.signal}`);
       const exitCode = 128 + constants.signals[end.signal];
-      return { ...result(exitCode), ...getFailureForSigkillExit(exitCode) };
+      return { ...result(exitCode), ...getFailureIfKilledBySigkill(exitCode) };
     }
   }
 }

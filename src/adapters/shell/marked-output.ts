@@ -6,7 +6,7 @@ import type { RandomSource } from '../../ports/ports.ts';
 import type { CommandResult, ShellCommand } from '../../ports/shell.ts';
 import { DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 
-export function createOutputMarker(random: RandomSource): string {
+export function createRandomOutputDelimiter(random: RandomSource): string {
   return `proxroll-${random.hex(8)}`;
 }
 
@@ -23,7 +23,7 @@ const MARKER_SUFFIX_BYTES = 5;
  * Splits an output stream into sections at the marker lines that follow each command. The parser works on bytes, because a chunk may end in
  * the middle of a UTF-8 character.
  */
-export class MarkedOutputParser {
+export class DelimitedOutputParser {
   readonly #marker: Buffer;
   readonly #markerCount: number;
   readonly #getMaxBytes: (section: number) => number;
@@ -98,17 +98,17 @@ export class MarkedOutputParser {
   }
 }
 
-export type UntimedCommandResult = Omit<CommandResult, 'tookMs'>;
+export type CommandResultWithoutDuration = Omit<CommandResult, 'tookMs'>;
 
 /** Parses stdout and stderr of a batch, and returns each command's result as soon as both of its streams are complete. */
-export class BatchOutputParser {
-  readonly #streams: Readonly<Record<'stdout' | 'stderr', { readonly output: MarkedOutputParser; readonly sections: Section[] }>>;
+export class CommandBatchOutputParser {
+  readonly #streams: Readonly<Record<'stdout' | 'stderr', { readonly output: DelimitedOutputParser; readonly sections: Section[] }>>;
   /** Parsing starts at section 1, because section 0 holds what a login script printed before the first command. */
   #nextSection = 1;
 
   constructor(marker: string, commands: readonly ShellCommand[]) {
     const getLimit = (section: number) => commands[section - 1]?.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
-    const stream = () => ({ output: new MarkedOutputParser(marker, commands.length + 1, getLimit), sections: [] });
+    const stream = () => ({ output: new DelimitedOutputParser(marker, commands.length + 1, getLimit), sections: [] });
     this.#streams = { stdout: stream(), stderr: stream() };
   }
 
@@ -125,10 +125,10 @@ export class BatchOutputParser {
     return this.#streams.stderr.output.rest().toString('utf8').trim() || 'no error message';
   }
 
-  push(stream: 'stdout' | 'stderr', chunk: Buffer): readonly UntimedCommandResult[] {
+  push(stream: 'stdout' | 'stderr', chunk: Buffer): readonly CommandResultWithoutDuration[] {
     const { output, sections } = this.#streams[stream];
     sections.push(...output.push(chunk));
-    const results: UntimedCommandResult[] = [];
+    const results: CommandResultWithoutDuration[] = [];
     for (;;) {
       const [out, err] = [this.#streams.stdout.sections[this.#nextSection], this.#streams.stderr.sections[this.#nextSection]];
       if (out === undefined || err === undefined) return results;
@@ -138,7 +138,7 @@ export class BatchOutputParser {
         exitCode,
         stdout: out.bytes.toString('utf8'),
         stderr: err.bytes.toString('utf8'),
-        ...getFailureForSigkillExit(exitCode),
+        ...getFailureIfKilledBySigkill(exitCode),
       });
     }
   }
@@ -148,12 +148,12 @@ export class BatchOutputParser {
  * Returns a failure if the exit code is 137 (SIGKILL). Such a command timed out or its host ran out of memory, so its output must not be
  * used.
  */
-export function getFailureForSigkillExit(exitCode: number): Pick<CommandResult, 'failure'> {
+export function getFailureIfKilledBySigkill(exitCode: number): Pick<CommandResult, 'failure'> {
   return exitCode === 137 ? { failure: 'the command was killed by SIGKILL' } : {};
 }
 
 /** Creates the result for a command in a batch that exceeded its output limit. */
-export function buildOutputLimitResult(command: ShellCommand): UntimedCommandResult {
+export function buildOutputTooLargeResult(command: ShellCommand): CommandResultWithoutDuration {
   // A shell reports exit code 141 (SIGPIPE) for a program whose reader has gone away.
   return { exitCode: 141, stdout: '', stderr: '', failure: formatOutputLimitError(command) };
 }
@@ -183,7 +183,7 @@ export type NonEmptyCommandList = readonly [ShellCommand, ...ShellCommand[]];
  * @param runBatch Runs the given commands, and must return a result for at least the first one. It is called again with the commands that
  * have no result yet.
  */
-export async function runBatchesUntilComplete(
+export async function runAllCommandsInBatches(
   commands: readonly ShellCommand[],
   runBatch: (remaining: NonEmptyCommandList) => Promise<readonly CommandResult[]>,
 ): Promise<readonly CommandResult[]> {

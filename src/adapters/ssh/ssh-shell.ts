@@ -10,13 +10,13 @@ import type { Deadline } from '../shell/deadline.ts';
 import { DEFAULT_MAX_OUTPUT_BYTES } from '../shell/environment.ts';
 import { clusterHostKeyFiles, readKnownHostKeys, type HostKeyFiles } from './host-keys.ts';
 import {
-  BatchOutputParser,
-  MarkedOutputParser,
-  createOutputMarker,
-  buildOutputLimitResult,
+  CommandBatchOutputParser,
+  DelimitedOutputParser,
+  createRandomOutputDelimiter,
+  buildOutputTooLargeResult,
   formatOutputLimitError,
-  runBatchesUntilComplete,
-  type UntimedCommandResult,
+  runAllCommandsInBatches,
+  type CommandResultWithoutDuration,
   type NonEmptyCommandList,
 } from '../shell/marked-output.ts';
 import {
@@ -77,11 +77,11 @@ export function createSshShell(options: SshShellOptions): SshShell {
    */
   const runBatch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
     const [first] = commands;
-    const marker = createOutputMarker(random);
-    const output = new BatchOutputParser(marker, commands);
+    const marker = createRandomOutputDelimiter(random);
+    const output = new CommandBatchOutputParser(marker, commands);
     const results: CommandResult[] = [];
     let since = clock.elapsed();
-    const recordResult = (commandResult: UntimedCommandResult, deadline: Deadline): void => {
+    const recordResult = (commandResult: CommandResultWithoutDuration, deadline: Deadline): void => {
       results.push({ ...commandResult, tookMs: clock.elapsed() - since });
       since = clock.elapsed();
       const next = commands[results.length];
@@ -108,7 +108,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
       });
     } catch (error) {
       if (!output.tooLong || !output.hasStarted) throw error;
-      return [...results, { ...buildOutputLimitResult(getCurrentCommand()), tookMs: clock.elapsed() - since }];
+      return [...results, { ...buildOutputTooLargeResult(getCurrentCommand()), tookMs: clock.elapsed() - since }];
     }
     if (!output.hasStarted) throw createNotStartedError(host, first.argv, user, output.trailingStderr);
     if (results.length !== commands.length) {
@@ -121,12 +121,12 @@ export function createSshShell(options: SshShellOptions): SshShell {
   return {
     async run(host, command) {
       const started = clock.elapsed();
-      const marker = createOutputMarker(random);
+      const marker = createRandomOutputDelimiter(random);
       const getMaxBytes = () => command.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
-      const [stdout, stderr] = [new MarkedOutputParser(marker, 1, getMaxBytes), new MarkedOutputParser(marker, 1, getMaxBytes)];
-      const startedStreams = new Set<MarkedOutputParser>();
+      const [stdout, stderr] = [new DelimitedOutputParser(marker, 1, getMaxBytes), new DelimitedOutputParser(marker, 1, getMaxBytes)];
+      const startedStreams = new Set<DelimitedOutputParser>();
       const createHandler =
-        (output: MarkedOutputParser): OutputChunkHandler =>
+        (output: DelimitedOutputParser): OutputChunkHandler =>
         (chunk, abortSession) => {
           if (output.push(chunk).length > 0) startedStreams.add(output);
           if (output.tooLong) abortSession(formatOutputLimitError(command));
@@ -147,7 +147,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
     },
 
     async runAll(host, commands) {
-      const results = await runBatchesUntilComplete(commands, (remaining) => runBatch(host, remaining));
+      const results = await runAllCommandsInBatches(commands, (remaining) => runBatch(host, remaining));
       commands.forEach((command, index) => {
         const result = results[index];
         if (result !== undefined) assertSudoAllowed(host, command, result, elevation, user);

@@ -19,16 +19,22 @@ import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
-import { restrictToStages, listStageNames, type Runtime } from '../../engine/runtime.ts';
+import { restrictRuntimeToStages, listStageNames, type Runtime } from '../../engine/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import type { CliActions } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
-import { followRun } from './follow-run.ts';
+import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
-import { readWebUiStatus, turnPageOn } from './page-on-off.ts';
-import { toReadOnlyRuntime, performDryRun, listClusterHoldFindings, discoverAndPlan, buildPreflightCheckScope } from './plan-cluster.ts';
+import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
+import {
+  toReadOnlyRuntime,
+  performDryRun,
+  listClusterHoldFindings,
+  discoverClusterAndBuildPlan,
+  buildPreflightCheckScope,
+} from './plan-cluster.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
@@ -62,7 +68,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       };
     },
     plan: async ({ nodes, onRefresh }) => {
-      const planned = await discoverAndPlan(runtime, nodes, onRefresh);
+      const planned = await discoverClusterAndBuildPlan(runtime, nodes, onRefresh);
       const isFullPlan = nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
       await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);
       return planned;
@@ -81,7 +87,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await markUpcomingRunAnnounced(store, startsMs);
       if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.snapshot);
     },
-    observe: () => discoverAndPlan(toReadOnlyRuntime(runtime), []),
+    observe: () => discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), []),
     startOrResume: async (options) =>
       options.dryRun
         ? performDryRun(runtime, options, await findBlockingRun(actions))
@@ -123,7 +129,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     isServiceActive,
     redact,
     followRun: (onEntry, signal, onProgress) =>
-      followRun(localShell, runtime.ports, runtime.version, onEntry, [signal, getStopSignal()], onProgress, cancelledRun),
+      followRunJournal(localShell, runtime.ports, runtime.version, onEntry, [signal, getStopSignal()], onProgress, cancelledRun),
     readControlRequest: () => readPendingPauseOrCancel(store),
     sendControlRequest: async (request) => {
       if (!(await runQuery(localShell, proxrollServiceStateQuery)).active) return 'idle';
@@ -145,7 +151,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     },
     listResources: () => listClusterResources(localShell),
     page: () => readWebUiStatus(localShell, runtime.config.web_address),
-    turnPageOn: () => turnPageOn(localShell, runtime.ports.http, runtime.config.web_address),
+    turnPageOn: () => enableAndVerifyWebUi(localShell, runtime.ports.http, runtime.config.web_address),
     turnPageOff: () => disableWebUi(localShell),
     cancel: async () => {
       const isRunning = await isServiceActive();
@@ -218,5 +224,5 @@ function limitToNamedStages(runtime: Runtime, names: readonly string[]): Runtime
   const known = listStageNames(runtime.stages);
   const unknownName = names.find((name) => !known.includes(name));
   if (unknownName !== undefined) throw new CommandRefusedError(`there is no stage ${unknownName}`, '', `give one of: ${known.join(', ')}`);
-  return restrictToStages(runtime, names);
+  return restrictRuntimeToStages(runtime, names);
 }

@@ -41,7 +41,7 @@ const serviceRestartGraceMs = 10_000;
  * @throws CommandRefusedError if another release of proxroll has taken over the journal.
  * @throws the error of the last status query if systemd does not answer for a minute.
  */
-export async function followRun(
+export async function followRunJournal(
   localShell: HostShell,
   { store, clock }: Pick<Ports, 'store' | 'clock'>,
   version: string,

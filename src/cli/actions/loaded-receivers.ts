@@ -66,7 +66,7 @@ function redactMessage(message: NotificationMessage, redact: (text: string) => s
 }
 
 /** Tests the connection to each notification receiver, and returns every problem with its position in the configuration file. */
-export async function findReceiverProblems(
+export async function findNotificationReceiverProblems(
   loaded: NotificationReceiverSet,
   config: Config,
   file: string,

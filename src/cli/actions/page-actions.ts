@@ -3,18 +3,18 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../model/cluster/hold.ts';
-import { parseWebUiActionRequest, type WebUiPrivilegedData, type WebUiAction, type WebUiActionResult } from '../../web/page-actions.ts';
+import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../web/page-actions.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { summarizeRehearsalOutcome } from '../../report/rehearsal/rehearsal.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import type { CliActions, WebUiProcessHooks, PlanResult } from '../interfaces.ts';
+import type { CliActions, WebUiProcessDependencies, PlanResult } from '../interfaces.ts';
 import { connectIgnoringMaintenanceWindows, approveSavedPlan } from '../commands/approve.ts';
-import { performPageActionIfAuthorized } from './page-authorization.ts';
+import { performWebUiActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../plan-output.ts';
-import { previewAdmission } from '../preview-admission.ts';
+import { predictWhetherRunMayStart } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runRehearseCommand } from '../commands/rehearse.ts';
-import { listProblemsAcceptedByResume } from '../commands/resume.ts';
+import { listProblemsIgnoredAfterResume } from '../commands/resume.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
 
@@ -23,14 +23,14 @@ import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
  *
  * @param line The request from the web server process. It is untrusted, because that process could be compromised.
  */
-export async function handlePageActionRequest(
+export async function handleWebUiActionRequest(
   session: CliSession,
   line: string,
-  login: WebUiProcessHooks['login'],
+  login: WebUiProcessDependencies['login'],
 ): Promise<WebUiActionResult> {
   const request = parseWebUiActionRequest(line);
   if (request === undefined) return { refused: 'the web UI sent an invalid request', next: 'reload the page' };
-  return performPageActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
+  return performWebUiActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
 async function performPageAction(session: CliSession, action: WebUiAction): Promise<WebUiActionResult> {
@@ -74,7 +74,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
   }
 }
 
-async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebUiPrivilegedData> {
+async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebUiRootOnlyData> {
   const [holds, others, approval, next, controlRequest] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
@@ -126,7 +126,7 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAct
       'read why the run paused this time before you resume it',
     );
   await actions.startService({ nodes: [] });
-  return { said: ['The run continues', ...listProblemsAcceptedByResume(state)].join('. ') };
+  return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
 }
 
 /**
@@ -140,7 +140,7 @@ async function start(session: CliSession, digest: string): Promise<WebUiActionRe
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
   const { findings, plan } = await buildFreshPlan(actions);
-  const preview = await previewAdmission(session, actions, digest, { findings, plan });
+  const preview = await predictWhetherRunMayStart(session, actions, digest, { findings, plan });
   const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
   if (blocker !== undefined) throw toStartRefusal(blocker);
   if (preview.kind === 'plan-changed') {

@@ -5,16 +5,16 @@ import type { WebAccount } from '../../web/auth/login.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility } from '../../web/auth/permissions.ts';
 import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from '../../web/auth/scope.ts';
 import type { WebUiAction, WebUiActionResult, WebUiActionRequest } from '../../web/page-actions.ts';
-import type { WebUiProcessHooks } from '../interfaces.ts';
+import type { WebUiProcessDependencies } from '../interfaces.ts';
 import { explainError } from '../error-messages.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
 /** Verifies the Proxmox VE login ticket, and calls `perform` on behalf of that user if the user has the required privileges. */
-export async function performPageActionIfAuthorized(
+export async function performWebUiActionIfAuthorized(
   session: CliSession,
   { ticket, from, wish }: WebUiActionRequest,
-  verifyLogin: WebUiProcessHooks['login'],
+  verifyLogin: WebUiProcessDependencies['login'],
   perform: () => Promise<WebUiActionResult>,
 ): Promise<WebUiActionResult> {
   const login = await verifyLogin(ticket, from, async () => {

@@ -8,7 +8,7 @@ import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getWebUiUrl, webUiPort, buildProxmoxWebUrl } from '../../model/network/address.ts';
-import { HttpRequestError, type Http } from '../../ports/http.ts';
+import { HttpRequestError, type HttpClient } from '../../ports/http.ts';
 import { resolveHostnameQuery } from '../../stages/pve/clients/boot/next-boot.ts';
 import type { WebUiStatus } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors.ts';
@@ -30,7 +30,7 @@ export async function readWebUiStatus(localShell: HostShell, configuredUrl: stri
  *
  * @throws CommandRefusedError if the web UI does not work, after disabling it again.
  */
-export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<WebUiStatus> {
+export async function enableAndVerifyWebUi(localShell: HostShell, http: HttpClient, configuredUrl: string): Promise<WebUiStatus> {
   const next = 'check the log: journalctl -b -u "proxroll-page*"; then repeat the command';
   try {
     await enableWebUi(localShell);
@@ -83,7 +83,7 @@ async function resolveProxmoxUrl(localShell: HostShell, configuredUrl: string): 
  * Returns why the web UI does not respond, or `undefined` if it works. A working web UI responds with 401, because this request has no
  * credentials.
  */
-async function probePage(http: Http, origin: string): Promise<string | undefined> {
+async function probePage(http: HttpClient, origin: string): Promise<string | undefined> {
   try {
     const { status } = await http.send({
       method: 'GET',

@@ -22,7 +22,7 @@ export async function performDryRun(
   options: StartRunOptions,
   blockingRun: BlockingRun | undefined,
 ): Promise<RunCommandOutcome> {
-  const { findings: checkFindings, plan } = await discoverAndPlan(toReadOnlyRuntime(runtime), options.nodes);
+  const { findings: checkFindings, plan } = await discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), options.nodes);
   const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
   options.onFindings(findings);
   if (findings.some(isBlockingFinding)) return { kind: 'blocked', findings };
@@ -44,7 +44,7 @@ export function toReadOnlyRuntime(runtime: Runtime): Runtime {
  *
  * @throws CommandRefusedError if a named node does not exist.
  */
-export async function discoverAndPlan(
+export async function discoverClusterAndBuildPlan(
   runtime: Runtime,
   nodes: readonly string[],
   onRefresh?: (machines: number) => void,

@@ -4,7 +4,7 @@ import { formatRunReport } from '../../report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
-import { readEarlierRuns, saveRunFile } from '../../engine/journal/stored-runs.ts';
+import { readEarlierRuns, writeFileToRunDirectory } from '../../engine/journal/stored-runs.ts';
 
 export type ReportWriteResult = { readonly kind: 'written'; readonly path: string } | { readonly kind: 'failed'; readonly why: string };
 
@@ -33,9 +33,9 @@ export async function writeReportFiles(store: StateStore, run: string, redact: (
   try {
     const report = await loadRunReport(store, run);
     const written =
-      (await saveRunFile(store, run, 'report.json', redact(`${JSON.stringify(report, null, 2)}\n`))) &&
-      (await saveRunFile(store, run, 'report.txt', redact(formatRunReport(report, { width: reportWidth, colour: false })))) &&
-      (await saveRunFile(store, run, 'report.html', redact(renderHtmlReport(report))));
+      (await writeFileToRunDirectory(store, run, 'report.json', redact(`${JSON.stringify(report, null, 2)}\n`))) &&
+      (await writeFileToRunDirectory(store, run, 'report.txt', redact(formatRunReport(report, { width: reportWidth, colour: false })))) &&
+      (await writeFileToRunDirectory(store, run, 'report.html', redact(renderHtmlReport(report))));
     return written ? { kind: 'written', path: `runs/${run}/report.html` } : { kind: 'failed', why: 'the disk is full' };
   } catch (error) {
     return { kind: 'failed', why: (error as Error).message };

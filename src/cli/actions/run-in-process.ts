@@ -3,7 +3,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { localLockHolder, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
+import { localLockHolderDescription, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
 import type { RunCommandOutcome, StartRunOptions } from '../interfaces.ts';
 import { writeReportFiles } from './report-files.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
@@ -48,7 +48,7 @@ export async function executeRunInProcess(
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
   if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
   // If another process on this node holds the lock, the saved run request belongs to that process and must not be deleted.
-  if (outcome.kind === 'busy' && outcome.holder !== localLockHolder) await deleteUnusedRunRequest(runtime.ports.store, warn);
+  if (outcome.kind === 'busy' && outcome.holder !== localLockHolderDescription) await deleteUnusedRunRequest(runtime.ports.store, warn);
   if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
     const written = await writeReportFiles(runtime.ports.store, outcome.state.run, redact);
     options.onReport?.(written);

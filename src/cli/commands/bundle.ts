@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { buildSupportBundle, formatRedactionCounts } from '../../report/bundle/bundle.ts';
 import { createTarArchive } from '../../report/bundle/tar.ts';
-import { writeFileArgument } from '../file-arguments.ts';
+import { writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import type { CliSession } from '../session.ts';
 
-export function addBundleCommand(program: Command, session: CliSession): void {
+export function addSupportBundleCliCommand(program: Command, session: CliSession): void {
   program
     .command('bundle')
     .description('archive a run for a bug report, with names, addresses and secrets removed')
@@ -23,7 +23,9 @@ export function addBundleCommand(program: Command, session: CliSession): void {
         redact: (text) => actions.redact(text),
       });
       const file = output ?? `proxroll-${run}.tar.gz`;
-      await writeFileArgument(file, () => environment.writeBytes(file, gzipSync(createTarArchive(files, environment.clock.now()))));
+      await writeFileNamedOnCommandLine(file, () =>
+        environment.writeBytes(file, gzipSync(createTarArchive(files, environment.clock.now()))),
+      );
       session.print(`Written: ${file}, with ${files.map(({ path }) => path.slice(run.length + 1)).join(', ')}`);
       session.print(formatRedactionCounts(taken));
       session.printNotice(

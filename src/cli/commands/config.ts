@@ -19,7 +19,7 @@ import type { Config } from '../../config/schema.ts';
 import { formatConfigAsYaml, summarizeConfig } from '../../config/format.ts';
 import type { CliEnvironment } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
-import { findReceiverProblems } from '../actions/loaded-receivers.ts';
+import { findNotificationReceiverProblems } from '../actions/loaded-receivers.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 
@@ -125,7 +125,7 @@ async function checkSecretsAndReceivers({ environment, globals }: CliSession, co
   const file = globals.configFile ?? defaultConfigFile;
   const read = await environment.loadReceivers(config);
   const checked = { ...read, problems: [...read.problems, ...findUnwritableCertificateFiles(config.certificates, read.host)] };
-  return findReceiverProblems(usesDefaultReceivers ? { ...checked, receivers: [] } : checked, config, file);
+  return findNotificationReceiverProblems(usesDefaultReceivers ? { ...checked, receivers: [] } : checked, config, file);
 }
 
 /**

@@ -4,7 +4,7 @@ import { formatDeviceUpdateTable } from '../../report/plan/pending-updates.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 
-export function addDevicesCommand(program: Command, session: CliSession): void {
+export function addUnifiDevicesCliCommand(program: Command, session: CliSession): void {
   program
     .command('devices')
     .description('list UniFi devices, and print the configuration lines that enable updates')

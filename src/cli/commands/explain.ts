@@ -14,7 +14,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     .description('explain a check, pause or exit code, and how to fix the problem')
     .argument('[code]', 'a code such as root-space, reboot.deadline or 4; if omitted, list all codes')
     .action((code: string | undefined) => {
-      const all = getExplanationsByCode();
+      const all = getProblemExplanationsByCode();
       const { width } = session.textOptions();
       const stripBackticks = (text: string) => text.replaceAll('`', '');
       const column = Math.max(...[...all.keys()].map(({ length }) => length)) + 2;
@@ -44,7 +44,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
 }
 
 /** Maps each code that `proxroll explain` accepts to its explanation: first the check codes, then the pause codes, then the exit codes. */
-export function getExplanationsByCode(): ReadonlyMap<string, ProblemCodeExplanation> {
+export function getProblemExplanationsByCode(): ReadonlyMap<string, ProblemCodeExplanation> {
   const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
   return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);
 }

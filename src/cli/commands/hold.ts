@@ -10,7 +10,7 @@ import {
   nodeHoldPath,
   isHoldActive,
 } from '../../model/cluster/hold.ts';
-import type { HoldFacts } from '../../model/cluster/node.ts';
+import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { parsePointInTime } from '../../model/time/point-in-time.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { CommandRefusedError } from '../errors.ts';
@@ -123,7 +123,7 @@ function toTargetJson({ node }: HoldTarget) {
 async function confirmHoldChange(
   session: CliSession,
   node: string,
-  existing: HoldFacts | undefined,
+  existing: HoldFileContents | undefined,
   { force, json }: Pick<HoldOptions, 'force' | 'json'>,
   question: string,
 ): Promise<boolean> {
@@ -142,7 +142,7 @@ async function confirmHoldChange(
   return false;
 }
 
-function summarizeHoldFile({ text }: HoldFacts): string {
+function summarizeHoldFile({ text }: HoldFileContents): string {
   return toSingleLine(formatHoldSummary(text)) || 'an empty file';
 }
 

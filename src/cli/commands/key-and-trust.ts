@@ -12,7 +12,7 @@ interface TrustOptions {
   readonly json?: true;
 }
 
-export function addKeyAndTrustCommands(program: Command, session: CliSession): void {
+export function addSshKeyAndTrustCliCommands(program: Command, session: CliSession): void {
   program
     .command('key')
     .description("print proxroll's public ssh key")

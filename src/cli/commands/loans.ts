@@ -3,7 +3,7 @@ import { formatTemporaryChanges, buildTemporaryChangesJson } from '../../report/
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 
-export function addLoansCommand(program: Command, session: CliSession): void {
+export function addTemporaryChangesCliCommand(program: Command, session: CliSession): void {
   program
     .command('loans')
     .description('list the temporary changes that a run has made, and how to undo them manually')

@@ -2,10 +2,10 @@ import type { Command } from 'commander';
 import type { WebUiStatus } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
-import { handlePageActionRequest } from '../actions/page-actions.ts';
+import { handleWebUiActionRequest } from '../actions/page-actions.ts';
 import type { CliSession } from '../session.ts';
 
-export function addPageCommand(program: Command, session: CliSession): void {
+export function addWebUiCliCommand(program: Command, session: CliSession): void {
   const page = program
     .command('page')
     .description('watch and control runs in a browser')
@@ -48,7 +48,7 @@ export function addPageCommand(program: Command, session: CliSession): void {
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')
     .action(async () => {
       const { readLine, login } = session.environment.page;
-      const answer = await handlePageActionRequest(session, await readLine(), login);
+      const answer = await handleWebUiActionRequest(session, await readLine(), login);
       session.environment.out.write(`${JSON.stringify(answer)}\n`);
     });
 }

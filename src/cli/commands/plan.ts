@@ -8,8 +8,8 @@ import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { Exit } from '../exit-codes.ts';
-import { readFileArgument } from '../file-arguments.ts';
-import { hasJsonOption, addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
+import { readFileNamedOnCommandLine } from '../file-arguments.ts';
+import { hasJsonOption, addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
 import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
@@ -34,7 +34,7 @@ export function addPlanCommand(program: Command, session: CliSession): void {
     );
 }
 
-interface PlanOptions extends RunScopeOptions {
+interface PlanOptions extends NodeAndStageFilterOptions {
   readonly changes?: true;
   readonly json?: true;
 }
@@ -82,7 +82,7 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
     return plan;
   }
   const plan = parsePlanFile(
-    await readFileArgument(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
+    await readFileNamedOnCommandLine(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
   );
   if (plan === undefined)
     throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');

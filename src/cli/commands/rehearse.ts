@@ -6,7 +6,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { buildRehearsalJson, formatRehearsalReport } from '../../report/rehearsal/rehearsal.ts';
 import type { Terminal } from '../../report/terminal/terminal.ts';
 import { Exit, type ExitCode } from '../exit-codes.ts';
-import { readFileArgument, writeFileArgument } from '../file-arguments.ts';
+import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import { collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
@@ -37,7 +37,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       if (json) session.printJson(buildRehearsalJson(report));
       else session.print(formatRehearsalReport(report, { ...session.textOptions(), ...omitUndefined({ scenario }) }));
       if (save !== undefined && scenarioText !== undefined) {
-        await writeFileArgument(save, () => session.environment.writeText(save, scenarioText));
+        await writeFileNamedOnCommandLine(save, () => session.environment.writeText(save, scenarioText));
         session.printNotice(`The scenario was saved. Replay it with: proxroll rehearse --scenario ${save}`);
       }
       session.exit = getRehearsalExitCode(report);
@@ -75,7 +75,7 @@ const maxScenarioLength = 8 * 1024 ** 2;
  */
 async function readScenario(session: CliSession, file: string): Promise<string> {
   const expected = 'a file written by --save';
-  const text = await readFileArgument(session.environment, file, expected);
+  const text = await readFileNamedOnCommandLine(session.environment, file, expected);
   if (text.length > maxScenarioLength)
     throw new CommandRefusedError(`${file} could not be read`, 'it is larger than 8 MiB', `specify ${expected}`);
   return text;

@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 import { renderHtmlReport } from '../../report/html/html-report.ts';
 import { formatRunReport } from '../../report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
-import { writeFileArgument } from '../file-arguments.ts';
+import { writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 
@@ -43,7 +43,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
           session.print(text);
           return;
         }
-        await writeFileArgument(output, () => session.environment.writeText(output, text));
+        await writeFileNamedOnCommandLine(output, () => session.environment.writeText(output, text));
         session.printNotice(`Written: ${output}`);
       }
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { formatList } from '../../model/text/format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { watchRun } from '../watch-run.ts';
+import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
@@ -22,15 +22,15 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         return;
       }
       if (!isRunning) {
-        for (const text of listProblemsAcceptedByResume(state)) session.printNotice(text);
+        for (const text of listProblemsIgnoredAfterResume(state)) session.printNotice(text);
         await actions.startService({ nodes: [] });
       }
-      session.exit = await watchRun(session, actions, session.environment.err, json === true);
+      session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
     });
 }
 
 /** Lists the problems that the user accepts by resuming a paused run. The run will not pause for those problems again. */
-export function listProblemsAcceptedByResume({ phase, paused, guests }: RunState): readonly string[] {
+export function listProblemsIgnoredAfterResume({ phase, paused, guests }: RunState): readonly string[] {
   if (phase !== 'paused' || paused === undefined) return [];
   const getTitle = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
   const { kernelErrors = [], guestsDown = [] } = paused;

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts';
 import { Exit } from '../exit-codes.ts';
-import { watchRun } from '../watch-run.ts';
+import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
@@ -91,7 +91,7 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
     return;
   }
   if (shouldFollow) {
-    session.exit = await watchRun(session, actions, session.environment.err, json === true);
+    session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
   } else if (json) session.printJson({ cancelling: true });
   else session.print('The run is being cancelled. Watch it with: proxroll status --follow');
 }

@@ -10,17 +10,17 @@ import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.
 import { buildStepDurationStats } from '../../report/estimates/step-durations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { Exit } from '../exit-codes.ts';
-import { watchRun } from '../watch-run.ts';
-import { addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
+import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
 import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
-import { previewAdmission } from '../preview-admission.ts';
+import { predictWhetherRunMayStart } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
-interface RunOptions extends RunScopeOptions {
+interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
   readonly plan?: string;
   readonly yes?: true;
@@ -62,7 +62,7 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
     onEvent: (entry, state) => view.showEntry(entry, state),
   });
   if ('plan' in outcome) {
-    const preview = await previewAdmission(session, actions, approved, outcome);
+    const preview = await predictWhetherRunMayStart(session, actions, approved, outcome);
     if (preview.kind === 'plan-changed')
       throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
   }
@@ -94,7 +94,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
-  const preview = await previewAdmission(session, actions, approved, { findings, plan });
+  const preview = await predictWhetherRunMayStart(session, actions, approved, { findings, plan });
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, { node });
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), earlier);
   if (json) session.printNotice(text);
@@ -113,7 +113,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     return;
   }
   await actions.startService({ nodes: node, ...omitUndefined({ plan: approved }) });
-  session.exit = await watchRun(session, actions, environment.err, json === true);
+  session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
 
 /**

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatHoldStatus } from '../../model/cluster/hold.ts';
-import { formatLastStartAttempt } from '../../report/status/last-start.ts';
+import { formatLastRunStartAttempt } from '../../report/status/last-start.ts';
 import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
 import { Exit } from '../exit-codes.ts';
-import { watchRun } from '../watch-run.ts';
+import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { getFinishedRunExitCode } from '../run-outcome.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
@@ -20,14 +20,14 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const actions = await session.connectForRecords();
       const isServiceActive = await actions.isServiceActive();
       if (shouldFollow && isServiceActive) {
-        session.exit = await watchRun(session, actions, json ? session.environment.err : out, json === true);
+        session.exit = await showRunProgressUntilEnd(session, actions, json ? session.environment.err : out, json === true);
         return;
       }
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
       const notes = [
-        ...(lastStart === undefined ? [] : [formatLastStartAttempt(lastStart, session.textOptions())]),
+        ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.

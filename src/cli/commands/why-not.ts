@@ -4,20 +4,20 @@ import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
-export function addWhyNotCommand(program: Command, session: CliSession): void {
+export function addExplainSkipsCliCommand(program: Command, session: CliSession): void {
   program
     .command('why-not')
     .description('explain why a node or guest is skipped, and how to fix it')
     .argument('[on]', 'a node, a VMID or a guest name; if omitted, explain everything that is skipped')
     .option('--json', 'print the reasons as JSON')
     .action(async (subject: string | undefined, { json }: { json?: true }) => {
-      const { explainWhyNotPatchedOrMoved } = await import('../../stages/pve/plan/why-not.ts');
+      const { explainSkippedNodesAndGuests } = await import('../../stages/pve/plan/why-not.ts');
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
-      const reasons = explainWhyNotPatchedOrMoved(subject, { ...planned, findings }, config);
+      const reasons = explainSkippedNodesAndGuests(subject, { ...planned, findings }, config);
       if (reasons === undefined)
         throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');
       if (json) session.printJson({ reasons });

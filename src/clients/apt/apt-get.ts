@@ -2,7 +2,7 @@
 import { isValidPackageName } from '../../model/text/untrusted-text.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
-import { mutatingCommand, readOnlyCommand, assertNotCliOption, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { mutatingCommand, readOnlyCommand, assertNotCliOption, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../core/query.ts';
 
 /** Refreshes the package lists, and fails if any repository fails. It is safe to repeat. */
@@ -145,7 +145,7 @@ export const aptUpgradeEnvironment = {
  */
 export const skipPhasedUpdatesOptions: readonly string[] = ['-o', 'APT::Get::Never-Include-Phased-Updates=true'];
 
-const nonInteractiveAptArgv = splitArgv(
+const nonInteractiveAptArgv = splitCommandLineAtSpaces(
   [
     'apt-get -q -y -o DPkg::Lock::Timeout=300',
     '-o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold -o Dpkg::Use-Pty=0',
@@ -202,7 +202,10 @@ export function buildAptOnlyUpgradeArgs(chosen: readonly string[]): readonly str
 
 /** Removes packages but keeps their configuration files. */
 export function aptRemoveArgv(names: readonly string[]): Argv {
-  return [...splitArgv('apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 remove'), ...names.map(assertNotCliOption)];
+  return [
+    ...splitCommandLineAtSpaces('apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 remove'),
+    ...names.map(assertNotCliOption),
+  ];
 }
 
 /** Removes downloaded archives that no repository offers any more. */

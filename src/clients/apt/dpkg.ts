@@ -1,5 +1,5 @@
 /** Queries dpkg for installed and partly installed packages. */
-import { assertNotCliOption, readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { assertNotCliOption, readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
@@ -94,7 +94,7 @@ function listPackagesUnderHeading(audit: string, matchesHeading: (heading: strin
 export const unmergedConffilesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.dpkg,
-    ...splitArgv('find /etc -xdev -type f ( -name *.dpkg-dist -o -name *.ucf-dist ) -printf'),
+    ...splitCommandLineAtSpaces('find /etc -xdev -type f ( -name *.dpkg-dist -o -name *.ucf-dist ) -printf'),
     '%p %C@\\n',
   ),
   (text, source) =>
@@ -222,7 +222,7 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
 );
 
 /** The versions of these packages decide whether two nodes are compatible. */
-export const clusterCompatibilityPackages = [
+export const packagesComparedBetweenNodes = [
   'ceph-common',
   'corosync',
   'lxc-pve',
@@ -235,9 +235,9 @@ export const clusterCompatibilityPackages = [
   'qemu-server',
 ] as const;
 
-export function pickClusterCompatibilityVersions(installed: InstalledVersions): InstalledVersions {
+export function pickVersionsComparedBetweenNodes(installed: InstalledVersions): InstalledVersions {
   return Object.fromEntries(
-    clusterCompatibilityPackages.flatMap((name) => {
+    packagesComparedBetweenNodes.flatMap((name) => {
       const version = installed[name];
       return version === undefined ? [] : [[name, version]];
     }),

@@ -2,7 +2,7 @@
  * Finds out from a log why apt or dpkg failed. The last lines of the log are rarely enough, because they usually only say that a package
  * script failed.
  */
-import { findErrorLines, isGenericFailureLine, getLastInformativeLines } from '../core/error-lines.ts';
+import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines } from '../core/error-lines.ts';
 
 /**
  * Matches dpkg's error for one package. The pattern is not anchored, because a prompt about a configuration file may precede the error on
@@ -31,7 +31,7 @@ export function findPackageFailureCauses(lines: readonly string[]): readonly str
 }
 
 /** Returns the log's last line if it shows dpkg starting work on a package. A log ends with such a line if dpkg was killed. */
-export function findInterruptedDpkgLine(lines: readonly string[]): readonly string[] {
+export function findLogLineWhereDpkgWasKilled(lines: readonly string[]): readonly string[] {
   return lines.slice(-1).filter((line) => packageStartPattern.test(line));
 }
 
@@ -159,7 +159,7 @@ function findAptErrors(lines: readonly string[]): readonly string[] {
   const errors = lines.filter((line) => /^(E|Error): /.test(line));
   if (errors.length === 0) return [];
   const refused = findSignatureErrors(lines);
-  const informative = errors.filter((line) => !isGenericFailureLine(line) && !(refused.length > 0 && sqvErrorPattern.test(line)));
+  const informative = errors.filter((line) => !isFailureLineWithoutCause(line) && !(refused.length > 0 && sqvErrorPattern.test(line)));
   // apt also prints "is not signed" when another error prevented the signature check, so that other error is preferred.
   const primary = informative.filter((line) => !/is not signed\.$/.test(line));
   const unverified = lines.filter((line) => /^(W|E): GPG error: /.test(line));

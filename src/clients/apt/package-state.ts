@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { QueryResult } from '../../model/query-result.ts';
 import { heldPackagesQuery, configuredRepositoriesQuery, fetchedRepositoriesQuery } from './apt-get.ts';
 import { upgradeSimulationQuery } from './simulation.ts';
-import { readOnlyCommand, splitArgv, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import { readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs, type HostShell } from '../core/command.ts';
 import { dpkgAuditQuery, installedPackagesQuery, rebootRequiringPackageInstallTimesQuery } from './dpkg.ts';
 import { runQueries, nonEmptyLines, textQuery, createUnparsableOutputError, type Query, type QueryResults } from '../core/query.ts';
 
@@ -19,7 +19,7 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
   // The `periodic` folder is excluded, because apt's own timers write to it.
   readOnlyCommand(
     commandTimeoutsMs.dpkg,
-    ...splitArgv(
+    ...splitCommandLineAtSpaces(
       'find /etc/apt /var/lib/apt /var/lib/dpkg/status /var/lib/dpkg/updates -type f -not -path /var/lib/apt/periodic/* -printf',
     ),
     '%i %C@\\n',

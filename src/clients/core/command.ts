@@ -14,7 +14,7 @@ export interface HostShell {
  *
  * @param localNode The node that runs proxroll.
  */
-export function buildNodeHost(
+export function buildNodeConnectionTarget(
   { name, address }: { readonly name: string; readonly address?: string | undefined },
   localNode: string,
 ): Host {
@@ -82,7 +82,7 @@ export function assertNotCliOption(argument: string): string {
 }
 
 /** Splits a command line at spaces. It does not support quoting, so no argument may contain a space. */
-export function splitArgv(line: string): Argv {
+export function splitCommandLineAtSpaces(line: string): Argv {
   return line.split(' ') as unknown as Argv;
 }
 

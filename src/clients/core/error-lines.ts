@@ -70,7 +70,7 @@ export function stripErrorPrefix(line: string): string {
 }
 
 /** Returns whether a line reports a failure without giving a reason. */
-export function isGenericFailureLine(line: string): boolean {
+export function isFailureLineWithoutCause(line: string): boolean {
   const text = line.replace(errorPrefix, '').replace(targetNodePrefix, '');
   return genericFailurePatterns.some((pattern) => pattern.test(text));
 }
@@ -94,9 +94,9 @@ export function findErrorLines(lines: readonly string[]): readonly string[] {
 /** Returns the last lines that carry information, as a fallback for logs in which no line looks like an error. */
 export function getLastInformativeLines(lines: readonly string[], maxLines: number): readonly string[] {
   const text = lines.filter(isInformativeLogLine);
-  return (text.length > 0 ? text.slice(-maxLines) : lines.filter(isGenericFailureLine).slice(0, 1)).map(stripErrorPrefix);
+  return (text.length > 0 ? text.slice(-maxLines) : lines.filter(isFailureLineWithoutCause).slice(0, 1)).map(stripErrorPrefix);
 }
 
 export function isInformativeLogLine(line: string): boolean {
-  return !isGenericFailureLine(line) && !harmlessPatterns.some((pattern) => pattern.test(line));
+  return !isFailureLineWithoutCause(line) && !harmlessPatterns.some((pattern) => pattern.test(line));
 }

@@ -1,6 +1,6 @@
 /** Extracts the reason for a failure from a program's log. */
-import { findErrorLines, isGenericFailureLine, getLastInformativeLines, stripErrorPrefix } from './error-lines.ts';
-import { findPackageFailureCauses, findInterruptedDpkgLine } from '../apt/failure-causes.ts';
+import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines, stripErrorPrefix } from './error-lines.ts';
+import { findPackageFailureCauses, findLogLineWhereDpkgWasKilled } from '../apt/failure-causes.ts';
 
 const maxCauses = 3;
 /** Causes are truncated because some messages repeat the whole command line that failed. */
@@ -14,7 +14,7 @@ const maxCauseLength = 300;
 export function findFailureCauseInLog(log: string): string {
   const lines = listProgramLines(log);
   const causes =
-    [findPackageFailureCauses, findTaskCauses, findParameterCauses, findErrorLines, findInterruptedDpkgLine]
+    [findPackageFailureCauses, findTaskCauses, findParameterCauses, findErrorLines, findLogLineWhereDpkgWasKilled]
       .map((finder) => finder(lines))
       .find((found) => found.length > 0) ?? getLastInformativeLines(lines, maxCauses);
   const uniqueCauses = [
@@ -83,17 +83,17 @@ function findTaskCauses(lines: readonly string[]): readonly string[] {
   if (index === -1) return [];
   const errors = lines.slice(index).filter((line) => /^(TASK )?ERROR: /.test(line));
   const [first = ''] = errors;
-  if (!isGenericFailureLine(first)) return [first];
+  if (!isFailureLineWithoutCause(first)) return [first];
   const before = lines.slice(0, index);
   // Each disk that prevents the migration has a line of its own.
   const disks = before.filter((line) => /^can't migrate local (disk|volume) /.test(line));
   if (disks.length > 0) return disks;
   const causes = findErrorLines(before);
-  return causes.length > 0 ? causes : [errors.find((line) => !isGenericFailureLine(line)) ?? first];
+  return causes.length > 0 ? causes : [errors.find((line) => !isFailureLineWithoutCause(line)) ?? first];
 }
 
 /** Lists the parameters that the Proxmox VE API rejected. Each is on its own line, between the error message and the usage text. */
 function findParameterCauses(lines: readonly string[]): readonly string[] {
   const index = lines.findIndex((line) => line.startsWith('400 Parameter verification failed'));
-  return index === -1 ? [] : lines.slice(index + 1).filter((line) => /^[\w.-]+: /.test(line) && !isGenericFailureLine(line));
+  return index === -1 ? [] : lines.slice(index + 1).filter((line) => /^[\w.-]+: /.test(line) && !isFailureLineWithoutCause(line));
 }

@@ -7,18 +7,18 @@ import type { ShellCommand } from '../../ports/shell.ts';
 import { textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from './query.ts';
 
 /** Accepts a number or a numeric string. */
-export const lenientNumber = scalarSchema('a number', (value) => {
+export const lenientNumberSchema = scalarSchema('a number', (value) => {
   if (typeof value === 'number') return value;
   return typeof value === 'string' && /^\s*-?\d+(\.\d+)?\s*$/.test(value) ? Number(value) : undefined;
 });
 
 /** Accepts a string or a number, because Proxmox VE's Perl code may serialise a string of digits as a number. */
-export const lenientString = scalarSchema('a string', (value) =>
+export const lenientStringSchema = scalarSchema('a string', (value) =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : undefined,
 );
 
 /** Accepts 0, 1, "0", "1", true, false, "" and null. */
-export const lenientBoolean = scalarSchema('a boolean', (value) => {
+export const lenientBooleanSchema = scalarSchema('a boolean', (value) => {
   if (value === true || value === 1 || value === '1') return true;
   return value === false || value === 0 || value === '0' || value === '' || value === null ? false : undefined;
 });

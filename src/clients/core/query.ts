@@ -105,7 +105,7 @@ export function parseQueryCommandResult<T>(query: Query<T>, result: CommandResul
   try {
     return knownValue(parseWithCache(query, result, host));
   } catch (error) {
-    return errorToUnknownValue(error);
+    return errorToUnknownQueryResult(error);
   }
 }
 
@@ -144,7 +144,7 @@ function isSameOutput(a: CommandResult, b: CommandResult): boolean {
  *
  * @throws the original error if it is not a shell, command or parsing error, because that indicates a bug.
  */
-export function errorToUnknownValue(error: unknown): { readonly known: false; readonly why: string } {
+export function errorToUnknownQueryResult(error: unknown): { readonly known: false; readonly why: string } {
   if (error instanceof UnparsableOutputError || error instanceof CommandFailedError || error instanceof ShellError)
     return unknownValue(error.message);
   throw error;

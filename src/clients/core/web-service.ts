@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { DeliveryResult } from '../../model/notifications/receiver.ts';
-import { HttpRequestError, type HttpResponse, type HttpRequest, type Http } from '../../ports/http.ts';
+import { HttpRequestError, type HttpResponse, type HttpRequest, type HttpClient } from '../../ports/http.ts';
 
 /** The time that a notification service has to respond. After a timeout, the notification is retried later. */
 export const notificationTimeoutMs = 10_000;
@@ -31,7 +31,7 @@ export function buildJsonPostRequest(
 }
 
 /** Builds a request that checks a receiver without sending a notification. */
-export function buildReceiverProbeRequest(url: string, trusts?: string, headers?: Readonly<Record<string, string>>): HttpRequest {
+export function buildNotificationProbeRequest(url: string, trusts?: string, headers?: Readonly<Record<string, string>>): HttpRequest {
   return { method: 'GET', url, deadlineMs: notificationTimeoutMs, effect: 'reads', ...omitUndefined({ trusts, headers }) };
 }
 
@@ -59,7 +59,7 @@ export function describeHttpResponse({ status }: HttpResponse, details: readonly
  *
  * @param seconds The retry delay given in the response body. If it is missing, the Retry-After header is used.
  */
-export function buildRetryLaterResult(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
+export function buildRetryableDeliveryFailure(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
   const retryAfterS = seconds ?? Number(headers['retry-after'] ?? Number.NaN);
   return Number.isFinite(retryAfterS) && retryAfterS >= 0
     ? { kind: 'later', why, afterMs: Math.ceil(retryAfterS * 1000) }
@@ -67,10 +67,10 @@ export function buildRetryLaterResult(why: string, { headers }: HttpResponse, se
 }
 
 /** Treats 2xx as delivered, 408, 429 and 5xx as temporary failures, and any other status as a permanent failure. */
-export function classifyDeliveryResponse(response: HttpResponse, details: readonly (string | undefined)[] = []): DeliveryResult {
+export function classifyNotificationResponse(response: HttpResponse, details: readonly (string | undefined)[] = []): DeliveryResult {
   if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
   const why = describeHttpResponse(response, details);
-  if (response.status === 429) return buildRetryLaterResult(why, response);
+  if (response.status === 429) return buildRetryableDeliveryFailure(why, response);
   return response.status >= 500 || response.status === 408 ? { kind: 'later', why } : { kind: 'refused', why };
 }
 
@@ -103,7 +103,7 @@ export class WebServiceError extends Error {
 }
 
 /** Converts the error of a web service, such as a UniFi controller, to the reason for skipping the machines that are managed through it. */
-export function serviceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
+export function webServiceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
   return { why: message, lift: next === '' ? 'check that it is running and reachable from this node' : next };
 }
 
@@ -113,8 +113,8 @@ export function serviceErrorToSkipReason({ message, next }: WebServiceError): Sk
  * @param createCertificateError Creates the error that is thrown if the server's certificate is not trusted.
  * @throws WebServiceError if no response arrives.
  */
-export async function sendServiceRequest(
-  http: Http,
+export async function sendWebServiceRequest(
+  http: HttpClient,
   request: HttpRequest,
   createCertificateError: (detail: string) => WebServiceError,
 ): Promise<HttpResponse> {

@@ -1,9 +1,9 @@
 /** Queries any Linux host for its boot id, clock, memory, disk space, reboot requests and holds. */
 import type { HoldPath } from '../../model/cluster/hold.ts';
-import type { FileSystemFacts, HoldFacts, MemoryFacts } from '../../model/cluster/node.ts';
+import type { FileSystemFacts, HoldFileContents, MemoryFacts } from '../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
-import { normalizeFileReadAsUtf8 } from '../../model/text/encoding.ts';
+import { normalizeUtf8DecodedText } from '../../model/text/encoding.ts';
 import {
   mutatingCommand,
   runCommandOrThrow,
@@ -50,7 +50,7 @@ export const bootIdQuery: Query<string> = textQuery(
 );
 
 /** Compares two results of `bootIdQuery`, ignoring soft reboots. */
-export function isSameKernelBoot(first: string, other: string): boolean {
+export function isSameBootIgnoringSoftReboots(first: string, other: string): boolean {
   return first.split('+')[0] === other.split('+')[0];
 }
 
@@ -220,7 +220,7 @@ export function listPackagesRequiringReboot(
  * Reads the hold files, which an administrator creates to exclude a machine from patching. A file's content is the reason for the hold and
  * may be empty. `head -v` prints each file's name even if the file is empty, and exits with 1 if a file is missing.
  */
-export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFacts[]> {
+export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFileContents[]> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', '1000', '--', ...paths);
   return rawQuery(command, (result, _source, fail) => {
     const errors = listProgramStderrLines(result, 'head');
@@ -228,7 +228,7 @@ export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFac
     if (result.exitCode > 1 || readErrors.length > 0 || (result.exitCode === 1 && errors.length === 0)) throw fail();
     const parts = result.stdout.split(/^==> (.*) <==$/m).slice(1);
     return parts.flatMap((path, index) =>
-      index % 2 === 0 ? [{ path, text: redactLikelySecrets(normalizeFileReadAsUtf8((parts[index + 1] ?? '').trim()).trim()) }] : [],
+      index % 2 === 0 ? [{ path, text: redactLikelySecrets(normalizeUtf8DecodedText((parts[index + 1] ?? '').trim()).trim()) }] : [],
     );
   });
 }

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { BootLoader, KernelFacts } from '../../model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { compareVersions } from '../../model/packages/version.ts';
-import { readOnlyCommand, splitArgv, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import { readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs, type HostShell } from '../core/command.ts';
 import { installedPackagesQuery } from '../apt/dpkg.ts';
 import { findGrubDefaultKernel, grubMenuQuery, grubSavedEntryQuery } from './grub-default.ts';
 import {
@@ -88,7 +88,10 @@ export const bootLoaderQuery: Query<BootLoader> = rawQuery(
  * @throws UnparsableOutputError if there is none.
  */
 export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /boot -maxdepth 1 ( -name vmlinuz-* -o -name initrd.img-* ) -printf %f\\n')),
+  readOnlyCommand(
+    commandTimeoutsMs.file,
+    ...splitCommandLineAtSpaces('find /boot -maxdepth 1 ( -name vmlinuz-* -o -name initrd.img-* ) -printf %f\\n'),
+  ),
   (text, source) => {
     const files = new Set(nonEmptyLines(text));
     const images = [...files].flatMap((file) => /^vmlinuz-(.+)$/.exec(file)?.[1] ?? []);
@@ -117,7 +120,7 @@ export type KernelQueryResults = QueryResults<typeof kernelQueries>;
  *
  * @throws ShellError if the host does not respond.
  */
-export async function runKernelQueries(hostShell: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
+export async function readBootKernelConfiguration(hostShell: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
   if (kind === 'node') return runQueries(hostShell, kernelQueries);
   const { kernelPins, bootLoader, ...common } = kernelQueries;
   const { installed, ...results } = await runQueries(hostShell, { ...common, installed: installedPackagesQuery });

@@ -2,7 +2,7 @@
  * Reads a machine's operating system, and the services, ports and mounts that must be available again after the machine has been patched.
  */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rebootRequiringPackagePatterns, packageInstallTimesQuery, packagesOwningFilesQuery } from '../apt/dpkg.ts';
 import { diskSpaceQuery } from './host.ts';
 import {
@@ -44,7 +44,7 @@ export const osReleaseQuery: Query<OsRelease> = textQuery(
  * Identifies one start of a machine by the kernel's boot id and the start time of process 1. The boot id alone is not enough, because a
  * container shares it with its node. Source: `man proc_pid_stat`, field 22.
  */
-export const bootAndInitStartIdQuery: Query<string> = textQuery(
+export const bootIdAndPid1StartTimeQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/random/boot_id', '/proc/1/stat'),
   (text, source) => {
     const [bootId = '', stat = ''] = text.split('\n');
@@ -75,9 +75,19 @@ export const kernelAndRebootPackageInstallTimesQuery = packageInstallTimesQuery(
 export const kernelPackagesQuery = packagesOwningFilesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
 
 /** Packages write to these paths, each of which may be a separate file system. */
-export const packageInstallPaths = ['/', '/usr', '/opt', '/var', '/var/lib', '/var/cache', '/boot', '/boot/efi', '/boot/firmware'] as const;
+export const directoriesWrittenByPackages = [
+  '/',
+  '/usr',
+  '/opt',
+  '/var',
+  '/var/lib',
+  '/var/cache',
+  '/boot',
+  '/boot/efi',
+  '/boot/firmware',
+] as const;
 
-export const packageDiskSpaceQuery = diskSpaceQuery(packageInstallPaths);
+export const packageDiskSpaceQuery = diskSpaceQuery(directoriesWrittenByPackages);
 
 /** Lists the running services. An empty list is treated as an error, because at least the journal service always runs. */
 export const runningServicesQuery: Query<readonly string[]> = textQuery(
@@ -101,7 +111,9 @@ export const runningServicesQuery: Query<readonly string[]> = textQuery(
 export const enabledServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.systemd,
-    ...splitArgv('systemctl list-unit-files --type=service --state=enabled,enabled-runtime,generated --no-legend --no-pager'),
+    ...splitCommandLineAtSpaces(
+      'systemctl list-unit-files --type=service --state=enabled,enabled-runtime,generated --no-legend --no-pager',
+    ),
   ),
   parseServiceNames,
 );
@@ -235,7 +247,7 @@ const appliances: Readonly<Record<string, string>> = {
  * Lists the files on the machine that identify an appliance. `ls` exits with an error if any file is missing, but still prints the ones
  * that exist.
  */
-export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
+export const applianceDetectionFilesQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-d', ...Object.keys(appliances)),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 2) throw fail();
@@ -249,9 +261,9 @@ export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
 /**
  * Returns the product name if the machine is an appliance, such as TrueNAS, rather than an ordinary Linux system.
  *
- * @param marks The product-specific files that exist on the machine, from `applianceMarkerFilesQuery`.
+ * @param marks The product-specific files that exist on the machine, from `applianceDetectionFilesQuery`.
  */
-export function detectAppliance({ id, name }: OsRelease, marks: readonly string[]): string | undefined {
+export function detectVendorApplianceName({ id, name }: OsRelease, marks: readonly string[]): string | undefined {
   if (/^(haos|hassos|truenas|opnsense|freebsd|openwrt|vyos)$/.test(id)) return name;
   return marks.map((path) => appliances[path]).find((found) => found !== undefined);
 }

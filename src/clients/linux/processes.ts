@@ -1,5 +1,5 @@
 /** Lists running processes, such as VMs, package scripts and programs whose executable was replaced. */
-import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
+import { readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, createUnparsableOutputError, type Query } from '../core/query.ts';
 
 export interface ReplacedExecutableProcess {
@@ -14,7 +14,7 @@ export interface ReplacedExecutableProcess {
 export const replacedExecutableProcessesQuery: Query<readonly ReplacedExecutableProcess[]> = rawQuery(
   readOnlyCommand(
     commandTimeoutsMs.file,
-    ...splitArgv('find /proc -mindepth 2 -maxdepth 2 -name exe'),
+    ...splitCommandLineAtSpaces('find /proc -mindepth 2 -maxdepth 2 -name exe'),
     '-lname',
     '* (deleted)',
     '-printf',
@@ -31,7 +31,13 @@ export const replacedExecutableProcessesQuery: Query<readonly ReplacedExecutable
 
 /** Lists the executables of all processes. Kernel threads have none, which makes find exit with 1. */
 export const runningExecutablesQuery: Query<readonly string[]> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /proc -mindepth 2 -maxdepth 2 -name exe -lname'), '/*', '-printf', '%l\\n'),
+  readOnlyCommand(
+    commandTimeoutsMs.file,
+    ...splitCommandLineAtSpaces('find /proc -mindepth 2 -maxdepth 2 -name exe -lname'),
+    '/*',
+    '-printf',
+    '%l\\n',
+  ),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
     const programs = nonEmptyLines(stdout).map((line) => line.replace(/ \(deleted\)$/, ''));

@@ -16,7 +16,7 @@ type NetworkPorts = Pick<Ports, 'http' | 'net'>;
  * @param machineAddress The address to use if the check names no host.
  * @returns the reason for the failure, or `undefined` if the check passes.
  */
-export async function findServiceCheckFailure(
+export async function probeServiceAndGetFailure(
   check: ServiceCheck,
   machineAddress: string | undefined,
   ports: NetworkPorts,

@@ -21,14 +21,14 @@ export const downloadUnitName = unitNameBuilder('fetch');
 export const upgradeUnitName = unitNameBuilder('upgrade');
 /** Builds the name of the systemd unit that finishes an interrupted upgrade. */
 export const upgradeRepairUnitName = unitNameBuilder('repair');
-export const cleanupUnitName = unitNameBuilder('clean');
-export const settingsUnitName = unitNameBuilder('settings');
+export const packageCleanupUnitName = unitNameBuilder('clean');
+export const openMediaVaultApplyUnitName = unitNameBuilder('settings');
 export const rebootUnitName = unitNameBuilder('reboot');
 /**
  * Builds the name of a systemd timer that runs on other nodes while the node with proxroll reboots. The timer sends an alert if that node
  * does not come back.
  */
-export const rebootGuardUnitName = unitNameBuilder('guard');
+export const rebootTimeoutAlertUnitName = unitNameBuilder('guard');
 
 export function exporterUnitName(kind: string, run: string): string {
   return unitNameBuilder(`exporter-${kind}`)(run);

@@ -19,8 +19,8 @@ import {
   describeHttpResponse,
   truncateWithEllipsis,
   buildJsonPostRequest,
-  buildRetryLaterResult,
-  buildReceiverProbeRequest,
+  buildRetryableDeliveryFailure,
+  buildNotificationProbeRequest,
 } from '../core/web-service.ts';
 
 const limits = {
@@ -61,8 +61,8 @@ export function buildDiscordRequest({ url }: DiscordReceiver, message: Notificat
   return buildJsonPostRequest(address.href, body);
 }
 
-export function buildDiscordProbe({ url }: DiscordReceiver): HttpRequest {
-  return buildReceiverProbeRequest(url);
+export function buildDiscordProbeRequest({ url }: DiscordReceiver): HttpRequest {
+  return buildNotificationProbeRequest(url);
 }
 
 /** These numbers come from Discord's API documentation, "Component Reference". */
@@ -120,6 +120,6 @@ export function parseDiscordResponse(response: HttpResponse): DeliveryResult {
   if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
   const { message, code, retry_after } = parseJsonResponse(response, errorSchema) ?? {};
   const why = describeHttpResponse(response, [message, code === undefined ? undefined : `code ${code}`]);
-  if (response.status === 429) return buildRetryLaterResult(why, response, retry_after);
+  if (response.status === 429) return buildRetryableDeliveryFailure(why, response, retry_after);
   return response.status >= 500 ? { kind: 'later', why } : { kind: 'refused', why };
 }

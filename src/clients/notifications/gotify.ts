@@ -14,9 +14,9 @@ import type { HttpResponse, HttpRequest } from '../../ports/http.ts';
 import {
   parseJsonResponse,
   truncateWithEllipsis,
-  classifyDeliveryResponse,
+  classifyNotificationResponse,
   buildJsonPostRequest,
-  buildReceiverProbeRequest,
+  buildNotificationProbeRequest,
 } from '../core/web-service.ts';
 
 /** Maps each severity to a Gotify priority. The phone plays a sound at priority 4 or higher, and keeps ringing at 8 or higher. */
@@ -34,13 +34,13 @@ export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, me
 }
 
 /** Checks that the server responds. The token can only be verified by sending a message. */
-export function buildGotifyProbe({ server, trusts }: GotifyReceiver): HttpRequest {
-  return buildReceiverProbeRequest(`${server}/version`, trusts);
+export function buildGotifyProbeRequest({ server, trusts }: GotifyReceiver): HttpRequest {
+  return buildNotificationProbeRequest(`${server}/version`, trusts);
 }
 
 const errorSchema = z.object({ error: z.string().optional(), errorDescription: z.string().optional() });
 
 export function parseGotifyResponse(response: HttpResponse): DeliveryResult {
   const { error, errorDescription } = parseJsonResponse(response, errorSchema) ?? {};
-  return classifyDeliveryResponse(response, [error, errorDescription]);
+  return classifyNotificationResponse(response, [error, errorDescription]);
 }

@@ -15,9 +15,9 @@ import type { HttpResponse, HttpRequest } from '../../ports/http.ts';
 import {
   parseJsonResponse,
   truncateWithEllipsis,
-  classifyDeliveryResponse,
+  classifyNotificationResponse,
   buildJsonPostRequest,
-  buildReceiverProbeRequest,
+  buildNotificationProbeRequest,
 } from '../core/web-service.ts';
 
 /** ntfy treats a message of 4096 bytes or more as an attachment, which a default server rejects. */
@@ -49,15 +49,19 @@ export function buildNtfyRequest({ server, topic, token, click, trusts }: NtfyRe
  * Checks the server and the token without sending a message, because ntfy authenticates every request (`maybeAuthenticate` in server.go).
  * Write access to the topic can only be verified by sending a message.
  */
-export function buildNtfyProbe({ server, token, trusts }: NtfyReceiver): HttpRequest {
-  return buildReceiverProbeRequest(`${server}/v1/health`, trusts, token === undefined ? undefined : { authorization: `Bearer ${token}` });
+export function buildNtfyProbeRequest({ server, token, trusts }: NtfyReceiver): HttpRequest {
+  return buildNotificationProbeRequest(
+    `${server}/v1/health`,
+    trusts,
+    token === undefined ? undefined : { authorization: `Bearer ${token}` },
+  );
 }
 
 const errorSchema = z.object({ error: z.string().optional(), code: z.number().optional() });
 
 export function parseNtfyResponse(response: HttpResponse): DeliveryResult {
   const { error, code } = parseJsonResponse(response, errorSchema) ?? {};
-  return classifyDeliveryResponse(response, [error, code === undefined ? undefined : `code ${code}`]);
+  return classifyNotificationResponse(response, [error, code === undefined ? undefined : `code ${code}`]);
 }
 
 function truncateToBytes(text: string, bytes: number): string {

@@ -9,7 +9,7 @@ import {
 } from '../../model/notifications/message.ts';
 import type { DeliveryResult, WebhookReceiver } from '../../model/notifications/receiver.ts';
 import { getUrlOrigin, type HttpResponse, type HttpRequest } from '../../ports/http.ts';
-import { classifyDeliveryResponse, notificationTimeoutMs, buildReceiverProbeRequest } from '../core/web-service.ts';
+import { classifyNotificationResponse, notificationTimeoutMs, buildNotificationProbeRequest } from '../core/web-service.ts';
 
 export function buildWebhookRequest(receiver: WebhookReceiver, message: NotificationMessage): HttpRequest {
   const { url, method, headers, contentType, template, trusts } = receiver;
@@ -31,13 +31,13 @@ export function buildWebhookRequest(receiver: WebhookReceiver, message: Notifica
  * Builds a request that tests whether the webhook's server is reachable. It uses the root URL, because a request to the webhook URL itself
  * might trigger an action.
  */
-export function buildWebhookProbe({ url, trusts }: WebhookReceiver): HttpRequest {
-  return { ...buildReceiverProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
+export function buildWebhookProbeRequest({ url, trusts }: WebhookReceiver): HttpRequest {
+  return { ...buildNotificationProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
 }
 
 export function parseWebhookResponse(response: HttpResponse): DeliveryResult {
   // The response body is not shown, because it may echo secrets from the request.
-  return classifyDeliveryResponse(response);
+  return classifyNotificationResponse(response);
 }
 
 function buildDefaultPayload(message: NotificationMessage): object {

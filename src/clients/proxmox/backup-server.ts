@@ -2,17 +2,17 @@
 import { z } from 'zod';
 import type { BackupServerTask } from '../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
+import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
 
 export const backupServerPackage = 'proxmox-backup-server';
 
 const taskSchema = z.object({
-  starttime: lenientNumber,
+  starttime: lenientNumberSchema,
   worker_type: z.string(),
-  worker_id: optionalJsonField(lenientString),
+  worker_id: optionalJsonField(lenientStringSchema),
   user: z.string(),
-  endtime: optionalJsonField(lenientNumber),
+  endtime: optionalJsonField(lenientNumberSchema),
 });
 
 /**

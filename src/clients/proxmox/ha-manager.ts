@@ -11,7 +11,7 @@ import {
   UnparsableOutputError,
   type HostShell,
 } from '../core/command.ts';
-import { lenientBoolean, lenientNumber, jsonQuery, optionalJsonField, parseJsonOutput } from '../core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, jsonQuery, optionalJsonField, parseJsonOutput } from '../core/lenient-json.ts';
 import { pveshGetCommand } from './pvesh.ts';
 import { rawQuery, runQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../core/query.ts';
 import { groupGrepLinesByFile } from './cluster/pmxcfs.ts';
@@ -24,10 +24,10 @@ export const haManagerStatusSchema = z.object({
   manager_status: optionalJsonField(
     z.object({
       master_node: optionalJsonField(z.string()),
-      timestamp: optionalJsonField(lenientNumber),
+      timestamp: optionalJsonField(lenientNumberSchema),
       node_status: optionalJsonField(z.record(z.string(), z.string())),
       node_request: optionalJsonField(
-        z.record(z.string(), optionalJsonField(z.object({ maintenance: optionalJsonField(lenientBoolean) }))),
+        z.record(z.string(), optionalJsonField(z.object({ maintenance: optionalJsonField(lenientBooleanSchema) }))),
       ),
       service_status: optionalJsonField(
         z.record(
@@ -49,12 +49,12 @@ export const haManagerStatusSchema = z.object({
         z.object({
           mode: optionalJsonField(z.string()),
           state: optionalJsonField(z.string()),
-          timestamp: optionalJsonField(lenientNumber),
+          timestamp: optionalJsonField(lenientNumberSchema),
         }),
       ),
     ),
   ),
-  quorum: optionalJsonField(z.object({ node: optionalJsonField(z.string()), quorate: optionalJsonField(lenientBoolean) })),
+  quorum: optionalJsonField(z.object({ node: optionalJsonField(z.string()), quorate: optionalJsonField(lenientBooleanSchema) })),
 });
 
 /** The HA manager's status as the API returns it. All timestamps are in seconds since the epoch. */
@@ -152,7 +152,7 @@ function buildHaServices(status: HaManagerStatus, resources: readonly HaResource
  * Asks HA to migrate a service: a VM moves live, and a container is restarted. This only queues the request, and the manager silently
  * ignores a target that is offline or forbidden by HA rules. It is safe to repeat.
  */
-export async function requestHaMove(hostShell: HostShell, sid: string, node: string): Promise<void> {
+export async function requestHaServiceMigration(hostShell: HostShell, sid: string, node: string): Promise<void> {
   await runCommandOrThrow(
     hostShell,
     mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'migrate', assertNotCliOption(sid), assertNotCliOption(node)),
@@ -160,7 +160,7 @@ export async function requestHaMove(hostShell: HostShell, sid: string, node: str
 }
 
 /** Asks HA to change the state of a service. This only queues the request, which the HA manager applies later. */
-export async function requestHaState(hostShell: HostShell, sid: string, state: string): Promise<void> {
+export async function requestHaServiceStateChange(hostShell: HostShell, sid: string, state: string): Promise<void> {
   await runCommandOrThrow(
     hostShell,
     mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotCliOption(sid), '--state', state),

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { TaskFacts } from '../../model/cluster/node.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { withLargeOutputLimit, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
 
 export function pveshGetCommand(path: string): ShellCommand {
@@ -23,10 +23,10 @@ export type QdeviceState =
   | { readonly kind: 'configured'; readonly state: string; readonly algorithm?: string; readonly host?: string };
 
 const qdeviceSchema = z.object({
-  State: optionalJsonField(lenientString),
-  Algorithm: optionalJsonField(lenientString),
-  Model: optionalJsonField(lenientString),
-  'QNetd host': optionalJsonField(lenientString),
+  State: optionalJsonField(lenientStringSchema),
+  Algorithm: optionalJsonField(lenientStringSchema),
+  Model: optionalJsonField(lenientStringSchema),
+  'QNetd host': optionalJsonField(lenientStringSchema),
 });
 
 /** Reads the state of the quorum device. It fails on a standalone node. */
@@ -57,11 +57,11 @@ const tasksSchema = z.array(
     upid: z.string().min(1),
     node: z.string().min(1),
     type: z.string(),
-    id: optionalJsonField(lenientString),
+    id: optionalJsonField(lenientStringSchema),
     user: optionalJsonField(z.string()),
-    starttime: lenientNumber,
-    endtime: optionalJsonField(lenientNumber),
-    status: optionalJsonField(lenientString),
+    starttime: lenientNumberSchema,
+    endtime: optionalJsonField(lenientNumberSchema),
+    status: optionalJsonField(lenientStringSchema),
   }),
 );
 
@@ -84,9 +84,9 @@ export interface BackupJob {
 
 const backupJobsSchema = z.array(
   z.object({
-    storage: optionalJsonField(lenientString),
-    enabled: optionalJsonField(lenientBoolean),
-    'next-run': optionalJsonField(lenientNumber),
+    storage: optionalJsonField(lenientStringSchema),
+    enabled: optionalJsonField(lenientBooleanSchema),
+    'next-run': optionalJsonField(lenientNumberSchema),
   }),
 );
 

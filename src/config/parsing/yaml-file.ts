@@ -14,12 +14,12 @@ import {
   type Pair,
   type YAMLMap,
 } from 'yaml';
-import { findEncodingProblem } from '../../model/text/encoding.ts';
+import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 import {
   findExcessiveYamlNesting,
   findMarkdownFence,
-  findGarbledYamlScalars,
+  findUndecodableYamlScalars,
   findDuplicateYamlKeys,
   appendYamlTypoHint,
   stripSourceFromYamlError,
@@ -55,7 +55,7 @@ export function parseYamlWithPositions(
   text: string,
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
-  const problem = text.includes('\0') ? { what: findEncodingProblem(text) ?? '' } : findMarkdownFence(text);
+  const problem = text.includes('\0') ? { what: findTextEncodingProblem(text) ?? '' } : findMarkdownFence(text);
   if (problem !== undefined) return { problems: [problem] };
   const rows = text.split('\n');
   const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendYamlTypoHint(what, rows[line - 1]) });
@@ -95,7 +95,7 @@ function parseTree(
       })),
     };
   convertUnknownAliasesToText(document);
-  const found = [...adjust(document), ...findGarbledYamlScalars(document), ...findDuplicateYamlKeys(document, lines)];
+  const found = [...adjust(document), ...findUndecodableYamlScalars(document), ...findDuplicateYamlKeys(document, lines)];
   return {
     value: document.toJS({ maxAliasCount: 100 }) as unknown,
     problems: [...mistakes, ...found.map(({ at, what }) => ({ ...toPosition(at), what }))],

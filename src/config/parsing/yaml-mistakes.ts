@@ -1,6 +1,6 @@
 /** Finds YAML syntax errors, and text that YAML reads differently than its author intended. Follow-on errors are left out. */
 import { isMap, isPair, isScalar, Lexer, Parser, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
-import { findEncodingProblem } from '../../model/text/encoding.ts';
+import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { normalizeExporterName } from '../sections/exporters.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 
@@ -130,7 +130,7 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
  * Reports keys that result from a typo, such as `two` in `{ to: one, two }` or `110:dns1` in `{ 110:dns1 }`. The keys are also removed from
  * the document, so that schema validation does not report them a second time.
  */
-export function removeAccidentalYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
+export function removeYamlKeysCausedByTypos(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
     Map: (_key, map) => {
@@ -155,7 +155,7 @@ export function removeAccidentalYamlKeys(document: Document): readonly YamlProbl
 }
 
 /** Finds numbers such as `1.000`, which means one in YAML but a thousand in much of Europe. */
-export function findAmbiguousNumbers(document: Document): readonly YamlProblemAtOffset[] {
+export function findAmbiguousYamlNumbers(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
     Scalar: (_key, { value, source = '', range }) => {
@@ -190,14 +190,14 @@ function describeLookalikeCharacter(row: string): string | undefined {
 }
 
 /** Finds keys and values with characters that could not be decoded. Such characters are harmless in comments. */
-export function findGarbledYamlScalars(document: Document): readonly YamlProblemAtOffset[] {
+export function findUndecodableYamlScalars(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
     Scalar: (_key, { value, type, range }) => {
       if (typeof value !== 'string') return;
       const isCurly =
         type === Scalar.PLAIN && /^[\u201c-\u201e\u2018-\u201a\u00ab\u00bb].*[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/u.test(value);
-      const what = findEncodingProblem(value) ?? (isCurly ? 'has curly quotes: type " or \' instead' : undefined);
+      const what = findTextEncodingProblem(value) ?? (isCurly ? 'has curly quotes: type " or \' instead' : undefined);
       if (what !== undefined) found.push({ at: range?.[0] ?? 0, what: `this ${what}` });
     },
   });

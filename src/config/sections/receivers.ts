@@ -1,6 +1,6 @@
 /** Defines the settings of a notification receiver. The configuration only says where to read a secret, and never contains one. */
 import { z } from 'zod';
-import { notificationKinds, notificationSeverities, findUnknownPlaceholders } from '../../model/notifications/message.ts';
+import { notificationKinds, notificationSeverities, findUnknownWebhookPlaceholders } from '../../model/notifications/message.ts';
 import { absolutePathSchema, hostSchema, portSchema, commandArgvSchema } from './value-schemas.ts';
 
 /** The forms `Name <me@example.org>` and `mailto:me@example.org` are accepted as well. */
@@ -112,8 +112,8 @@ export const receiverSchema = z.discriminatedUnion(
         .default('application/json'),
       template: z
         .string()
-        .refine((text) => findUnknownPlaceholders(text).length === 0, {
-          error: ({ input }) => `has unknown placeholders: ${findUnknownPlaceholders(String(input)).join(', ')}`,
+        .refine((text) => findUnknownWebhookPlaceholders(text).length === 0, {
+          error: ({ input }) => `has unknown placeholders: ${findUnknownWebhookPlaceholders(String(input)).join(', ')}`,
         })
         .optional(),
       ca_file: caFileSchema,

@@ -3,18 +3,18 @@ import { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 
 /** Pass these as the `params` of a zod issue to show its message unchanged. Otherwise the rejected value is appended to the message. */
-export const verbatimMessageIssueParams = { together: true };
+export const zodParamsForVerbatimMessage = { together: true };
 
 export const absolutePathSchema = z.string().startsWith('/', 'must be an absolute path');
 
 /** Reports a problem at a key, or at a path. The message is shown as it is, without the value. */
 export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string | readonly string[], message: string): void {
-  addIssue({ code: 'custom', path: [key].flat(), message, params: verbatimMessageIssueParams });
+  addIssue({ code: 'custom', path: [key].flat(), message, params: zodParamsForVerbatimMessage });
 }
 
 /** Reports that the entry which contains `key` lacks another key. The problem is not shown if that key was merely mistyped. */
 export function addMissingKeyIssue({ addIssue }: z.core.$RefinementCtx, key: string, message: string): void {
-  addIssue({ code: 'custom', path: [key], message, params: { ...verbatimMessageIssueParams, lacksSiblingKey: true } });
+  addIssue({ code: 'custom', path: [key], message, params: { ...zodParamsForVerbatimMessage, lacksSiblingKey: true } });
 }
 
 export const vmidSchema = z.int().min(100).max(999_999_999);
@@ -70,7 +70,7 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
       : {
           code: 'custom',
           message: `contains a ${key} that differs from the ${key} setting: write host: ${found.host}`,
-          params: verbatimMessageIssueParams,
+          params: zodParamsForVerbatimMessage,
         },
   );
   return z.NEVER;
@@ -122,7 +122,7 @@ export const commandArgvSchema = z
     // In a list with several items, a first item that starts with a slash is treated as the program's path, even if it contains a space.
     const isText = severalWordsPattern.test(first) && (items.length === 1 || !/^\/(?!.*\s-)/.test(first));
     const words = isText && items.length === 1 ? splitCommandLine(first.trim()) : items;
-    const reject = (message: string) => addIssue({ code: 'custom', message, params: verbatimMessageIssueParams });
+    const reject = (message: string) => addIssue({ code: 'custom', message, params: zodParamsForVerbatimMessage });
     const needsShell = /^~\/|\$/.test(words?.[0] ?? '') || items.some((word) => word === '&&' || word === '||');
     if (words === undefined || needsShell) reject(formatShellCommandHint(items.join(' ')));
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))

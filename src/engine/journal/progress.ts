@@ -1,7 +1,7 @@
 /** Stores the live progress of running steps in a file next to the journal, so that other processes can display it. */
 import type { AptProgress, ProgressByStep } from '../../model/run/progress.ts';
 import type { StepId } from '../../model/plan/step.ts';
-import { ignoreDiskFull, type StateStore } from '../../ports/store.ts';
+import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunContext } from '../run-context.ts';
 
 function getProgressPath(run: string): string {
@@ -18,7 +18,7 @@ export async function saveStepProgress(id: StepId, progress: AptProgress, contex
   if (before !== undefined && getProgressKey(before) === getProgressKey(progress)) return;
   const others = Object.entries(cache.now).filter(([other]) => steps.get(other)?.status === 'in-flight');
   cache.now = { ...Object.fromEntries(others), [id]: { ...progress, sinceMs: clock.now() } };
-  await ignoreDiskFull(store.write(getProgressPath(run), `${JSON.stringify(cache.now)}\n`, 'passing'));
+  await ignoreDiskFullError(store.write(getProgressPath(run), `${JSON.stringify(cache.now)}\n`, 'passing'));
 }
 
 function getProgressKey({ action, name, count, of }: AptProgress): string {

@@ -2,15 +2,15 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   getBootedKernel,
-  getGuestStayReason,
+  getGuestNotMovedReason,
   wasNodeSkippedAfterFailedDrain,
   type JournalEntry,
-  type StepRecoveryData,
+  type StepCrashRecoveryData,
   type RunEvent,
 } from '../../model/run/event.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
-import type { RunState, StepState, ReturnedGuest, GuestMove, FinishedMachineTurn, StepStateBase } from './run-state.ts';
+import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, StepStateBase } from './run-state.ts';
 
 /**
  * Computes a run's state from its entries, or returns `undefined` if there are none.
@@ -32,11 +32,11 @@ export function applyJournalEntry(state: RunState | undefined, entry: JournalEnt
 /** `reduceEvent` modifies these collections in place, for speed. */
 interface MutableCollections {
   readonly steps: Map<StepId, StepState>;
-  readonly failedWith: Map<StepId, StepRecoveryData>;
+  readonly failedWith: Map<StepId, StepCrashRecoveryData>;
   readonly loanedAtMs: Record<string, number>;
   readonly returned: ReturnedGuest[];
   readonly guests: GuestMove[];
-  readonly nodesDone: FinishedMachineTurn[];
+  readonly nodesDone: MachinePatchOutcome[];
 }
 
 /**
@@ -162,7 +162,7 @@ function reduceEvent(
       const { type, takesBack, ...warning } = event;
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
-      return { warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestStayReason(event) }) }] };
+      return { warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }] };
     }
     case 'run.paused': {
       const { type, ...reason } = event;

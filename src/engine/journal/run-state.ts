@@ -1,6 +1,6 @@
 /** Defines the state of a run, which is derived from its journal, and answers common questions about it. */
 import type { ProgressByStep } from '../../model/run/progress.ts';
-import type { EventPayload, StepRecoveryData } from '../../model/run/event.ts';
+import type { RunEventPayload, StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
@@ -13,7 +13,7 @@ import type { Step, StepId } from '../../model/plan/step.ts';
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
  * resumed.
  */
-export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
+export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'> {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
   readonly phase: 'running' | 'paused' | 'finished' | 'abandoned';
@@ -26,7 +26,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly waves: readonly PlannedStepGroup[];
   readonly steps: ReadonlyMap<StepId, StepState>;
   /** The recovery data that each failed step saved when it started. This data is needed to undo the changes to the step's machine. */
-  readonly failedWith: ReadonlyMap<StepId, StepRecoveryData>;
+  readonly failedWith: ReadonlyMap<StepId, StepCrashRecoveryData>;
   /** The temporary changes that are still in place, oldest first. */
   readonly loans: readonly TemporaryChange[];
   /** The time at which each temporary change was made, keyed by its id. */
@@ -34,7 +34,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
-  readonly nodesDone: readonly FinishedMachineTurn[];
+  readonly nodesDone: readonly MachinePatchOutcome[];
   /** The results of the preflight checks at planning time. Until the run has a plan, these are the results from the start of the run. */
   readonly findings: readonly Finding[];
   readonly warnings: readonly Warning[];
@@ -44,7 +44,7 @@ export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly acceptedKernelErrors: readonly string[];
   /** The VMIDs of guests that were down when the run paused. By resuming the run, the user accepted that they stay down. */
   readonly acceptedDown: readonly number[];
-  readonly baselines: readonly EventPayload<'guests.probed'>[];
+  readonly baselines: readonly RunEventPayload<'guests.probed'>[];
   readonly after?: PostRunGuestCheck;
   /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];
@@ -61,25 +61,25 @@ export interface ReturnedGuest {
   readonly atMs: number;
 }
 
-interface Warning extends Omit<EventPayload<'warned'>, 'takesBack'> {
+interface Warning extends Omit<RunEventPayload<'warned'>, 'takesBack'> {
   readonly atMs: number;
 }
 
-export interface RecordedPause extends EventPayload<'run.paused'> {
+export interface RecordedPause extends RunEventPayload<'run.paused'> {
   readonly atMs: number;
 }
 
-export type PlannedStepGroup = EventPayload<'steps.planned'>;
+export type PlannedStepGroup = RunEventPayload<'steps.planned'>;
 
 export type StepState =
   | ({ readonly status: 'waiting' } & StepStateBase)
-  | ({ readonly status: 'in-flight'; readonly startedAtMs: number; readonly remembered: StepRecoveryData } & StepStateBase)
+  | ({ readonly status: 'in-flight'; readonly startedAtMs: number; readonly remembered: StepCrashRecoveryData } & StepStateBase)
   | ({
       readonly status: 'done';
       readonly startedAtMs: number;
       readonly endedAtMs: number;
-      readonly remembered: StepRecoveryData;
-    } & Omit<EventPayload<'step.done'>, 'step'> &
+      readonly remembered: StepCrashRecoveryData;
+    } & Omit<RunEventPayload<'step.done'>, 'step'> &
       StepStateBase);
 
 export interface StepStateBase {
@@ -88,7 +88,7 @@ export interface StepStateBase {
   readonly firstAtMs?: number;
 }
 
-export interface GuestMove extends EventPayload<'guest.leaving'>, Pick<EventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
+export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
   readonly startedAtMs: number;
   /** Counts the operations on this guest within the run, starting at 1. The number is part of the name of the operation's systemd unit. */
   readonly attempt: number;
@@ -100,12 +100,15 @@ export interface GuestMove extends EventPayload<'guest.leaving'>, Pick<EventPayl
   readonly endedAtMs?: number;
 }
 
-export interface FinishedMachineTurn extends EventPayload<'node.done'> {
+export interface MachinePatchOutcome extends RunEventPayload<'node.done'> {
   readonly atMs: number;
 }
 
 /** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */
-export function getStepMemo({ steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>, id: StepId): StepRecoveryData | undefined {
+export function getStepRecoveryData(
+  { steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>,
+  id: StepId,
+): StepCrashRecoveryData | undefined {
   const stepState = steps.get(id);
   if (stepState === undefined) return failedWith.get(id);
   return stepState.status === 'waiting' ? undefined : stepState.remembered;

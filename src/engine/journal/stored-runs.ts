@@ -1,11 +1,11 @@
 /**
  * Lists, reads and prunes the runs in the state directory. Each has a `journal.jsonl`, `plan.json` and `snapshot.json` in `runs/<run>/`.
  */
-import { compareNames } from '../../model/text/compare-names.ts';
+import { compareNamesIgnoringCase } from '../../model/text/compare-names.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
-import { ignoreDiskFull, type StateStore } from '../../ports/store.ts';
+import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import { readCancelRequest } from '../lifecycle/control-requests.ts';
 import { readStepProgress } from './progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal, readJournalText } from './journal.ts';
@@ -55,7 +55,7 @@ export async function listRuns(store: StateStore): Promise<readonly string[]> {
     if (text !== undefined && (text.includes('\n') || text.length >= partialReadBytes / 4))
       begun.push({ run, atMs: parseStartTimeMs(text) });
   }
-  begun.sort((a, b) => compareNames(a.run.slice(0, 13), b.run.slice(0, 13)) || a.atMs - b.atMs);
+  begun.sort((a, b) => compareNamesIgnoringCase(a.run.slice(0, 13), b.run.slice(0, 13)) || a.atMs - b.atMs);
   return [...names.slice(0, -maxRecentRunsToInspect), ...begun.map(({ run }) => run)];
 }
 
@@ -177,13 +177,13 @@ export async function deleteOldRuns(
  *
  * @returns False if the disk was full.
  */
-export async function saveRunFile(
+export async function writeFileToRunDirectory(
   store: StateStore,
   run: string,
   name: 'snapshot.json' | 'plan.json' | `report.${'txt' | 'json' | 'html'}` | `${string}.log`,
   content: unknown,
 ): Promise<boolean> {
-  return ignoreDiskFull(
+  return ignoreDiskFullError(
     store.write(`runs/${run}/${name}`, typeof content === 'string' ? content : `${JSON.stringify(content, null, 2)}\n`),
   );
 }

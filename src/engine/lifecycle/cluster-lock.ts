@@ -8,12 +8,12 @@
 import type { HostShell } from '../../clients/core/command.ts';
 import {
   expireStaleClusterLock,
-  lockHolderQuery,
+  clusterLockHolderQuery,
   refreshClusterLock,
   removeClusterLock,
-  removeLockHolder,
+  removeClusterLockHolderFile,
   createClusterLock as takeFolder,
-  writeLockHolder,
+  writeClusterLockHolderFile,
 } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { quorumQuery, type QuorumStatus } from '../../clients/proxmox/cluster/quorum.ts';
@@ -69,7 +69,7 @@ export async function acquireClusterLock(
     async () => {
       const holder = await tryAcquire(localShell, clock);
       if (holder !== undefined) return { kind: 'busy', holder };
-      await writeLockHolder(localShell, {
+      await writeClusterLockHolderFile(localShell, {
         node: cluster.ownNode,
         run,
         bootId: getNodeBootId(cluster, cluster.ownNode),
@@ -134,7 +134,7 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
 async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<ClusterLockHolder | 'free'> {
   const until = clock.elapsed() + holderNameTimeoutMs;
   for (;;) {
-    const holder = await runQuery(localShell, lockHolderQuery);
+    const holder = await runQuery(localShell, clusterLockHolderQuery);
     if (holder !== 'free' || clock.elapsed() >= until) return holder;
     await clock.sleep(pollMs);
   }
@@ -152,7 +152,7 @@ async function tryRefresh(localShell: HostShell): Promise<boolean> {
 
 function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   const otherHolder = async () => {
-    const holder = await runQuery(localShell, lockHolderQuery);
+    const holder = await runQuery(localShell, clusterLockHolderQuery);
     if (holder === 'free') return 'an unknown holder (this run is no longer recorded as the owner)';
     return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
   };
@@ -165,7 +165,7 @@ function createLockHandle(localShell: HostShell, run: string): ClusterLock {
     release: async () => {
       try {
         if ((await otherHolder()) !== undefined) return;
-        await removeLockHolder(localShell);
+        await removeClusterLockHolderFile(localShell);
         await removeClusterLock(localShell);
       } catch (error) {
         if (!isTransientError(error)) throw error;

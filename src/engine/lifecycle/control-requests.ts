@@ -53,7 +53,7 @@ export async function readControlRequest(store: StateStore): Promise<ControlRequ
   return controlRequests.find((request) => request === text.split('\n')[0]?.trim()) ?? 'pause';
 }
 
-export async function readControlRequester(store: StateStore): Promise<string | undefined> {
+export async function readPauseOrCancelRequestUser(store: StateStore): Promise<string | undefined> {
   return parseUserName((await store.read(path))?.split('\n')[1]);
 }
 
@@ -64,7 +64,7 @@ export async function readPendingPauseOrCancel(
   const request = await readControlRequest(store);
   return request === 'nothing'
     ? undefined
-    : { wish: endsRun(request) ? 'cancel' : 'pause', ...omitUndefined({ by: await readControlRequester(store) }) };
+    : { wish: endsRun(request) ? 'cancel' : 'pause', ...omitUndefined({ by: await readPauseOrCancelRequestUser(store) }) };
 }
 
 export async function clearControlRequest(store: StateStore): Promise<void> {
@@ -76,11 +76,11 @@ export async function clearControlRequest(store: StateStore): Promise<void> {
  *
  * @throws PauseError if a user asked for a pause between two machines.
  */
-export async function pauseBetweenTurnsIfRequested(
+export async function pauseBetweenMachinesIfRequested(
   next: string,
   { readControlRequest: read }: { readonly readControlRequest: () => Promise<ControlRequest | 'nothing'> },
 ): Promise<void> {
-  if ((await read()) === 'pause-between') throw createRequestedPause(`no machine is being patched; the next one is ${next}`);
+  if ((await read()) === 'pause-between') throw createUserRequestedPauseError(`no machine is being patched; the next one is ${next}`);
 }
 
 const callerPath = 'asked-by';
@@ -127,6 +127,6 @@ export class CancelRequestedError extends Error {
  *
  * @param seen - Describes how far the run has got.
  */
-export function createRequestedPause(seen: string): PauseError {
+export function createUserRequestedPauseError(seen: string): PauseError {
   return new PauseError('asked', { what: 'the run was asked to pause', seen, next: 'continue with: proxroll resume' });
 }

@@ -13,13 +13,13 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { HostRegistry } from '../host-registry.ts';
 import { getLocalShell, createRunContext, type RunContext, type RunEventListener } from '../run-context.ts';
-import { clearControlRequest, ProcessStoppedError, CancelRequestedError, readControlRequester } from './control-requests.ts';
+import { clearControlRequest, ProcessStoppedError, CancelRequestedError, readPauseOrCancelRequestUser } from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { buildRunFinishedEvent, runAllStages } from './run-stages.ts';
 import { convertErrorToPause } from '../steps/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from './cluster-lock.ts';
-import { AdmissionRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
+import { RunStartRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
 import { revertAndAbandonRun, executeRevertSteps } from './revert-changes.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
@@ -100,7 +100,7 @@ export async function executeRun(
     await removeResumeMarker(runtime.ports.store);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
-    if (error instanceof AdmissionRefusedError) return await closeRefusedRun(error, context, options);
+    if (error instanceof RunStartRefusedError) return await closeRefusedRun(error, context, options);
     return await handleInterruption(
       newLockHolder !== undefined && error instanceof ProcessStoppedError ? createLockLostPause(newLockHolder) : error,
       context,
@@ -117,7 +117,7 @@ export async function executeRun(
  * Ends a run whose plan was refused. The run is not paused, because it has nothing to resume and a paused run would block the next
  * scheduled run.
  */
-async function closeRefusedRun({ verdict }: AdmissionRefusedError, context: RunContext, options: RunOptions): Promise<RunOutcome> {
+async function closeRefusedRun({ verdict }: RunStartRefusedError, context: RunContext, options: RunOptions): Promise<RunOutcome> {
   const blockers = verdict.kind === 'held' ? [] : verdict.findings.filter(isBlockingFinding);
   if (blockers.length > 0) options.onFindings(blockers, context.getClusterState());
   const reason = verdict.kind === 'held' ? 'the cluster is on hold' : blockers.map(({ what }) => what).join('; ');
@@ -147,7 +147,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
     ...pause.reason,
     ...omitUndefined({
       step: inFlight?.step.id,
-      by: pause.code === 'asked' ? await readControlRequester(context.runtime.ports.store) : undefined,
+      by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,
       votes: await context.runtime.stages.nodes.readVotes(context),
     }),
   });

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import { ignoreDiskFull, type StateStore } from '../../ports/store.ts';
+import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 
 const path = 'last-start.json';
 
@@ -39,7 +39,7 @@ export async function saveLastStartAttempt(
   atMs: number,
   findings: readonly Finding[],
 ): Promise<void> {
-  await ignoreDiskFull(
+  await ignoreDiskFullError(
     store.write(path, `${JSON.stringify({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) })}\n`),
   );
 }

@@ -6,7 +6,7 @@ import { formatUnrevertedChange, type TemporaryChange } from '../../model/run/te
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
-import { clearControlRequest, ProcessStoppedError, sendControlRequest, readControlRequester } from './control-requests.ts';
+import { clearControlRequest, ProcessStoppedError, sendControlRequest, readPauseOrCancelRequestUser } from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
@@ -21,7 +21,7 @@ import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
  */
 export async function revertAndAbandonRun(context: RunContext, refused?: string): Promise<void> {
   const { store } = context.runtime.ports;
-  const by = await readControlRequester(store);
+  const by = await readPauseOrCancelRequestUser(store);
   await sendControlRequest(store, 'cancel', by);
   await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
   await removeFinishedUnits(context);

@@ -19,7 +19,7 @@ export interface RunRequest {
 }
 
 /** Returns the arguments for `proxroll run`. All of them except `--plan` are also valid for `proxroll plan`. */
-export function toRunArguments({ nodes, plan, configFile, debug, rebootOnly, renew, stages = [] }: RunRequest): readonly string[] {
+export function buildRunCliArguments({ nodes, plan, configFile, debug, rebootOnly, renew, stages = [] }: RunRequest): readonly string[] {
   return [
     ...(configFile === undefined ? [] : ['-c', configFile]),
     ...(debug === true ? ['-d'] : []),
@@ -37,7 +37,7 @@ export function toRunArguments({ nodes, plan, configFile, debug, rebootOnly, ren
  * @throws TypeError if an argument contains characters that systemd would interpret.
  */
 export async function saveRunRequest(store: StateStore, request: RunRequest): Promise<void> {
-  const args = toRunArguments(request);
+  const args = buildRunCliArguments(request);
   const unsafe = args.find((argument) => !isSafeSystemdArgument(argument));
   if (unsafe !== undefined) throw new TypeError(`the argument contains characters that systemd would interpret: ${unsafe}`);
   await store.write(path, `PROXROLL_ARGS=${args.join(' ')}\n`);

@@ -1,5 +1,5 @@
 /** Runs the stages in order: first planning, then the nodes, then the machines of each later stage. */
-import type { EventPayload } from '../../model/run/event.ts';
+import type { RunEventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
@@ -10,17 +10,17 @@ import {
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import { isUpToDate, type SkippedMachine, type Plan } from '../../model/plan/plan.ts';
+import { isSkippedAsUpToDate, type SkippedMachine, type Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
-import { scheduleGuestsAroundNodes } from '../machines/before-nodes.ts';
+import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
-import { runMachineTurns, isMachineTurnOver, executeMachineStep } from '../machines/machine-turns.ts';
-import { catchAsSkipReason } from '../steps/failures.ts';
+import { patchStageMachines, isMachineFinishedOrSkipped, executeMachineStep } from '../machines/machine-turns.ts';
+import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
-import type { Runtime, MachineStage } from '../runtime.ts';
-import { shouldReplanWithNewPackages, type FinishedMachineTurn } from '../journal/run-state.ts';
+import type { Runtime, MachinePatchStage } from '../runtime.ts';
+import { shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -43,9 +43,9 @@ export async function runAllStages(
   if (ready.status === 'rejected') throw ready.reason;
   if (refreshed.status === 'rejected') throw refreshed.reason;
   if (!isPlanned) await planRun(ready.value);
-  for (const stage of later) await runMachineTurns(stage, context, 'before-nodes');
+  for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
   await nodes.execute(context, wasPaused);
-  for (const stage of later) await runMachineTurns(stage, context, 'after-nodes');
+  for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
   // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
   await revertTemporaryChanges(
     context
@@ -80,10 +80,10 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
   const planned = forceRefresh ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
   const steps =
     planned ??
-    (await queryMachineStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
+    (await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
       .flatMap(getStageResultsOrEmpty)
       .map(({ step }) => step);
-  const pendingSteps = steps.filter(({ node }) => !isMachineTurnOver(node, context));
+  const pendingSteps = steps.filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
   if (pendingSteps.length === 0) return;
   if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: pendingSteps });
   const results = await Promise.allSettled(pendingSteps.map((step) => executeMachineStep(step, context)));
@@ -106,13 +106,15 @@ export async function buildFullPlan(
   const plan = runtime.stages.nodes.plan(cluster, runtime.config, only);
   // A run that only reboots installs nothing on other machines.
   const planned =
-    only.length > 0 || runtime.config.upgrade === 'none' ? [] : await queryMachineStages(runtime, (stage) => stage.plan(runtime, cluster));
+    only.length > 0 || runtime.config.upgrade === 'none'
+      ? []
+      : await queryAllNonNodeStages(runtime, (stage) => stage.plan(runtime, cluster));
   const others = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
   const machines = others.flatMap((other) => other.machines).filter(({ node }) => !over.has(node));
   const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
   return {
     ...plan,
-    ...(machines.length === 0 ? {} : { machines: scheduleGuestsAroundNodes(machines, plan) }),
+    ...(machines.length === 0 ? {} : { machines: markGuestsToPatchBeforeNodes(machines, plan) }),
     left: [...plan.left, ...empty, ...others.flatMap((other) => other.left)].map((left) => ({
       ...left,
       why: toSingleLine(left.why, maxReasonLength),
@@ -130,7 +132,7 @@ function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): re
 }
 
 export async function readMachinePatchStatuses(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]> {
-  return (await queryMachineStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(
+  return (await queryAllNonNodeStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(
     getStageResultsOrEmpty,
   );
 }
@@ -138,13 +140,13 @@ export async function readMachinePatchStatuses(runtime: Runtime, cluster: Cluste
 /**
  * Runs a query concurrently on all stages that follow the node stage. If the query fails for a stage, its result is the reason to skip it.
  */
-export function queryMachineStages<T extends object>(
+export function queryAllNonNodeStages<T extends object>(
   runtime: Runtime,
-  query: (stage: MachineStage) => Promise<T>,
+  query: (stage: MachinePatchStage) => Promise<T>,
 ): Promise<readonly (T | SkippedMachine)[]> {
   return Promise.all(
     runtime.stages.later.map(async (stage) => {
-      const result = await catchAsSkipReason(stage.name, runtime, () => query(stage));
+      const result = await runOrReturnSkipReason(stage.name, runtime, () => query(stage));
       return 'why' in result ? { subject: stage.name, ...result } : result;
     }),
   );
@@ -154,18 +156,18 @@ export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine)
   return 'subject' in result ? [] : result;
 }
 
-function wasWorkedOn({ packages, rebooted, stage, failed }: FinishedMachineTurn): boolean {
+function wasWorkedOn({ packages, rebooted, stage, failed }: MachinePatchOutcome): boolean {
   return packages > 0 || rebooted || (stage !== undefined && failed !== true);
 }
 
-export async function buildRunFinishedEvent(context: RunContext): Promise<EventPayload<'run.finished'>> {
+export async function buildRunFinishedEvent(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
   const { after, unhealthy } = await checkFinalHealth(context);
   const { loans, nodesDone, plan } = context.state();
   return {
     patched: nodesDone.filter(wasWorkedOn).map((done) => done.node),
     left: [
       ...loans.map(formatUnrevertedChange),
-      ...(plan?.left ?? []).filter((entry) => !isUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
+      ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
     ],

@@ -1,18 +1,18 @@
 /** Starts or resumes a run: checks whether the run is allowed, takes the locks and writes the first journal entry. */
 import { isDeepStrictEqual } from 'node:util';
-import { lockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
+import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { listChangedSettings } from '../../config/format.ts';
 import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
-import { getShortStepKind } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { waitForAdmission } from '../safety/await-admission.ts';
+import { waitUntilRunMayStart } from '../safety/await-admission.ts';
 import { executeRun, type RunOptions, type RunOutcome } from './execute-run.ts';
-import { readClusterHoldIfTimer } from '../safety/cluster-hold.ts';
+import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
 import { clearLastStartAttempt, saveLastStartAttempt } from './last-start.ts';
@@ -25,14 +25,14 @@ import {
   writeResumeMarker,
   removeResumeMarker,
 } from '../journal/stored-runs.ts';
-import { abortQueriesAfterStop } from '../steps/unresponsive-hosts.ts';
-import { restrictToStages, withRebootOnly, type Runtime, type Stages } from '../runtime.ts';
+import { wrapShellToAbortQueriesOnStop } from '../steps/unresponsive-hosts.ts';
+import { restrictRuntimeToStages, createRebootOnlyRuntime, type Runtime, type Stages } from '../runtime.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
-export const localLockHolder = 'another proxroll process on this node';
+export const localLockHolderDescription = 'another proxroll process on this node';
 
 /**
  * Starts a new run, or resumes the unfinished one if there is one.
@@ -41,9 +41,12 @@ export const localLockHolder = 'another proxroll process on this node';
  */
 export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { ports } = baseRuntime;
-  const runtime: Runtime = { ...baseRuntime, ports: { ...ports, shell: abortQueriesAfterStop(ports.shell, options.stop, ports.clock) } };
+  const runtime: Runtime = {
+    ...baseRuntime,
+    ports: { ...ports, shell: wrapShellToAbortQueriesOnStop(ports.shell, options.stop, ports.clock) },
+  };
   const localLock = await runtime.ports.store.lock('run');
-  if (localLock === 'busy') return { kind: 'busy', holder: localLockHolder };
+  if (localLock === 'busy') return { kind: 'busy', holder: localLockHolderDescription };
   try {
     const startedAtMs = ports.clock.now();
     const outcome = await startOrResumeLocked(runtime, options);
@@ -60,7 +63,7 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
 async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { store } = runtime.ports;
   const { trigger } = options;
-  const hold = await readClusterHoldIfTimer(trigger, runtime);
+  const hold = await readClusterHoldForScheduledRun(trigger, runtime);
   const unfinished = await findUnfinishedRun(store);
   const run = unfinished === undefined ? undefined : { ...unfinished, cancelling: await readCancelRequest(store) };
   const verdict = admitRun({ trigger, config: runtime.config, hold, run });
@@ -89,19 +92,19 @@ async function isCancelled(store: StateStore, { phase }: RunState): Promise<bool
 
 /** Applies the options that the run was originally started with, which override the options of the process that resumes it. */
 function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages }: RunState): Runtime {
-  const adjusted = reboots === 'all' ? withRebootOnly(runtime) : runtime;
-  return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictToStages(adjusted, stages);
+  const adjusted = reboots === 'all' ? createRebootOnlyRuntime(runtime) : runtime;
+  return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictRuntimeToStages(adjusted, stages);
 }
 
 async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { store, clock, shell } = runtime.ports;
-  const decision = await waitForAdmission(runtime, options);
+  const decision = await waitUntilRunMayStart(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
   const { run, snapshot: initialState, findings } = decision;
   if (decision.kind === 'blocked') {
     // If another node has just started a run, that run is what made the checks fail, so the outcome is "busy" instead of "blocked".
     const wasFree = initialState.lock.known && initialState.lock.value === 'free';
-    const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, lockHolderQuery);
+    const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, clusterLockHolderQuery);
     if (wasFree && currentHolder.known && currentHolder.value !== 'free')
       return { kind: 'busy', holder: formatLockHolder(currentHolder.value) };
   }
@@ -192,7 +195,7 @@ function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
   const lastAtMs = (stepState: StepState) =>
     stepState.status === 'done' ? stepState.endedAtMs : stepState.status === 'in-flight' ? stepState.startedAtMs : 0;
   return ![...steps.values()].some(
-    (stepState) => !preparationSteps.has(getShortStepKind(stepState.step.kind)) && lastAtMs(stepState) >= resumedAtMs,
+    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && lastAtMs(stepState) >= resumedAtMs,
   );
 }
 

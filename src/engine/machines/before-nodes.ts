@@ -6,7 +6,7 @@
  * right away as a canary.
  */
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
-import { getShortStepKind } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
@@ -17,9 +17,9 @@ import type { PlannedMachine } from '../runtime.ts';
  * - `whole`: the guest is upgraded, restarted and verified now.
  * - `postponed`: the guest is not changed before the nodes.
  */
-export type GuestPatchModeBeforeNodes = 'split' | 'whole' | 'postponed';
+export type EarlyGuestPatchMode = 'split' | 'whole' | 'postponed';
 
-export interface VerifiedAndFailedGuests {
+export interface GuestVerificationResults {
   /** Guests that passed their verification after a restart. */
   readonly verified: readonly MachinePlan[];
   readonly failed: readonly MachinePlan[];
@@ -30,11 +30,11 @@ export interface VerifiedAndFailedGuests {
  *
  * @param early - All guests of the stage that are patched before the nodes, including this one.
  */
-export function chooseGuestPatchModeBeforeNodes(
+export function chooseEarlyGuestPatchMode(
   machinePlan: MachinePlan,
   early: readonly MachinePlan[],
-  { verified, failed }: VerifiedAndFailedGuests,
-): GuestPatchModeBeforeNodes {
+  { verified, failed }: GuestVerificationResults,
+): EarlyGuestPatchMode {
   // Plans saved by version 0.3.0 or older have no precheck step and may include guests that can be rolled back, so their guests are
   // upgraded, restarted and verified in one go.
   if (machinePlan.precheck === undefined) return 'whole';
@@ -61,7 +61,10 @@ export function selectGuestsPatchedBeforeNodes(machinePlans: readonly MachinePla
 /**
  * Marks the guests that are patched before the nodes. Each guest that still has to restart twice gets a note in the plan that explains why.
  */
-export function scheduleGuestsAroundNodes(machines: readonly PlannedMachine[], { tracks }: Pick<Plan, 'tracks'>): readonly MachinePlan[] {
+export function markGuestsToPatchBeforeNodes(
+  machines: readonly PlannedMachine[],
+  { tracks }: Pick<Plan, 'tracks'>,
+): readonly MachinePlan[] {
   const methods = new Map(tracks.flatMap(({ guests }) => guests.map(({ vmid, way }) => [vmid, way] as const)));
   const scheduled = machines.map((machine) => schedule(machine, methods));
   const notes = new Map<MachinePlan, string>();
@@ -69,7 +72,7 @@ export function scheduleGuestsAroundNodes(machines: readonly PlannedMachine[], {
     const early = selectGuestsPatchedBeforeNodes(scheduled.filter((machinePlan) => machinePlan.stage === stage));
     const verified: MachinePlan[] = [];
     for (const machinePlan of early) {
-      const isWhole = chooseGuestPatchModeBeforeNodes(machinePlan, early, { verified, failed: [] }) === 'whole';
+      const isWhole = chooseEarlyGuestPatchMode(machinePlan, early, { verified, failed: [] }) === 'whole';
       if (isWhole) verified.push(machinePlan);
       notes.set(machinePlan, isWhole ? notesByTurn.whole : hasStep(machinePlan, 'restart') ? notesByTurn.split : notesByTurn.splitUnderHa);
     }
@@ -117,7 +120,7 @@ function withNote(machinePlan: MachinePlan, note: string | undefined): MachinePl
 }
 
 function hasStep({ steps }: MachinePlan, name: string): boolean {
-  return steps.some(({ kind }) => getShortStepKind(kind) === name);
+  return steps.some(({ kind }) => getStepKindWithoutStage(kind) === name);
 }
 
 function listUpdates({ set }: MachinePlan): readonly string[] {

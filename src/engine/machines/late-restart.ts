@@ -3,21 +3,21 @@
  */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { RunContext } from '../run-context.ts';
-import { catchAsSkipReason } from '../steps/failures.ts';
-import { getMachineTurnSteps, isTurnReplanned } from './turn-steps.ts';
-import type { MachineStage } from '../runtime.ts';
+import { runOrReturnSkipReason } from '../steps/failures.ts';
+import { getMachinePatchSteps, wasMachineReplannedAfterUpgrade } from './turn-steps.ts';
+import type { MachinePatchStage } from '../runtime.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it.
  *
  * @returns True if the machine confirmed that it needs no restart.
  */
-export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachineStage, context: RunContext): Promise<boolean> {
+export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
   const { node, lateRestart } = machinePlan;
   const state = context.state();
-  const { rest } = getMachineTurnSteps(node, state);
+  const { rest } = getMachinePatchSteps(node, state);
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
-  if (lateRestart === undefined || isTurnReplanned(node, state) || hasRestBegun) return false;
+  if (lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return false;
   const reasons = await readReasons(machinePlan, stage, context);
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
   if ('why' in reasons) return false;
@@ -29,7 +29,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
 /** Returns a note for the user if a machine that was patched without a restart needs one, or if that cannot be determined. */
 export async function listPendingRestartNotes(
   machinePlan: MachinePlan,
-  stage: MachineStage,
+  stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly string[]> {
   const reasons = await readReasons(machinePlan, stage, context);
@@ -37,6 +37,6 @@ export async function listPendingRestartNotes(
   return reasons.length === 0 ? [] : [`a restart is due (${reasons.join('; ')}); next: restart it`];
 }
 
-function readReasons({ node, steps: [step] }: MachinePlan, stage: MachineStage, context: RunContext) {
-  return catchAsSkipReason(node, context.runtime, () => (step === undefined ? [] : (stage.readRestartReasons?.(step, context) ?? [])));
+function readReasons({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext) {
+  return runOrReturnSkipReason(node, context.runtime, () => (step === undefined ? [] : (stage.readRestartReasons?.(step, context) ?? [])));
 }

@@ -3,17 +3,17 @@
  * run continues without it.
  */
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { getShortStepKind, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
-import { chooseGuestPatchModeBeforeNodes, selectGuestsPatchedBeforeNodes, type GuestPatchModeBeforeNodes } from './before-nodes.ts';
+import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from './before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
-import { pauseBetweenTurnsIfRequested } from '../lifecycle/control-requests.ts';
+import { pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
 import { executeStep } from '../steps/execute-step.ts';
-import { toMachineFailure, catchAsSkipReason } from '../steps/failures.ts';
+import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
-import { getMachineTurnSteps, isTurnSplitAroundNodeReboots, insertPrecheckStep } from './turn-steps.ts';
-import type { MachineStage, MachineUndoPlan } from '../runtime.ts';
-import { assertEnoughTimeForTurn } from '../safety/time-left.ts';
+import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
+import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
+import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
 import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
@@ -30,7 +30,7 @@ type StagePhase = 'before-nodes' | 'after-nodes';
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. The error is thrown only after work on all
  * other machines has ended.
  */
-export async function runMachineTurns(stage: MachineStage, context: RunContext, phase: StagePhase): Promise<void> {
+export async function patchStageMachines(stage: MachinePatchStage, context: RunContext, phase: StagePhase): Promise<void> {
   const { plan, waves } = context.state();
   // This phase is skipped once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
   if (phase === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
@@ -58,7 +58,8 @@ export async function runMachineTurns(stage: MachineStage, context: RunContext, 
   if (errors.length > 0) throw errors[0];
   const why = `too many machines have failed: ${listFailedMachines(machinePlans, context).join(', ')}; next: fix them, then: proxroll run`;
   if (phase === 'after-nodes')
-    for (const machinePlan of machinePlans) if (!isMachineTurnOver(machinePlan.node, context)) await skipMachine(machinePlan, why, context);
+    for (const machinePlan of machinePlans)
+      if (!isMachineFinishedOrSkipped(machinePlan.node, context)) await skipMachine(machinePlan, why, context);
 }
 
 /**
@@ -68,12 +69,12 @@ export async function runMachineTurns(stage: MachineStage, context: RunContext, 
  */
 async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, context: RunContext): Promise<boolean> {
   if (hasTurnBegun(node, context)) return true;
-  if (!areOthersRunning) await pauseBetweenTurnsIfRequested(node, context);
+  if (!areOthersRunning) await pauseBetweenMachinesIfRequested(node, context);
   return (await context.readControlRequest()) !== 'pause-between';
 }
 
-async function findSkipReason(machinePlan: MachinePlan, stage: MachineStage, context: RunContext): Promise<string | undefined> {
-  const skipReason = await catchAsSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
+async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<string | undefined> {
+  const skipReason = await runOrReturnSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
   return typeof skipReason === 'object' ? `${skipReason.why}; next: ${skipReason.lift}` : skipReason;
 }
 
@@ -109,13 +110,13 @@ function getTurnKind(
   machinePlans: readonly MachinePlan[],
   phase: StagePhase,
   context: RunContext,
-): GuestPatchModeBeforeNodes {
+): EarlyGuestPatchMode {
   if (phase === 'after-nodes') return 'whole';
   const state = context.state();
-  if (hasTurnBegun(machinePlan.node, context)) return isTurnSplitAroundNodeReboots(machinePlan.node, state) ? 'split' : 'whole';
+  if (hasTurnBegun(machinePlan.node, context)) return isGuestRestartDeferredToNodeReboot(machinePlan.node, state) ? 'split' : 'whole';
   const verified = new Set(state.nodesDone.flatMap(({ node, rebooted }) => (rebooted ? [node] : [])));
   const broken = new Set(listFailedMachines(machinePlans, context));
-  return chooseGuestPatchModeBeforeNodes(machinePlan, machinePlans, {
+  return chooseEarlyGuestPatchMode(machinePlan, machinePlans, {
     verified: machinePlans.filter(({ node }) => verified.has(node)),
     failed: machinePlans.filter(({ node }) => broken.has(node)),
   });
@@ -132,10 +133,10 @@ export function getMachinePatchConcurrency({ over, failed }: { readonly over: nu
 }
 
 function isDoneInPhase({ node }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
-  if (isMachineTurnOver(node, context)) return true;
+  if (isMachineFinishedOrSkipped(node, context)) return true;
   const state = context.state();
-  if (phase === 'after-nodes' || !isTurnSplitAroundNodeReboots(node, state)) return false;
-  return getMachineTurnSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
+  if (phase === 'after-nodes' || !isGuestRestartDeferredToNodeReboot(node, state)) return false;
+  return getMachinePatchSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
 /** Lists the machines whose patching began and then failed. Machines that were skipped are not included. */
@@ -155,8 +156,8 @@ function hasTurnBegun(machine: string, context: RunContext): boolean {
 
 async function runTurn(
   machinePlan: MachinePlan,
-  stage: MachineStage,
-  kind: GuestPatchModeBeforeNodes,
+  stage: MachinePatchStage,
+  kind: EarlyGuestPatchMode,
   restarts: Semaphore,
   context: RunContext,
 ): Promise<void> {
@@ -166,15 +167,15 @@ async function runTurn(
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
     // The estimate is doubled, because about 95 % of machines take no more than twice their usual time.
     const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
-    assertEnoughTimeForTurn(node, [{ what: 'based on typical step durations:', ms }], context);
+    assertEnoughTimeToPatchMachine(node, [{ what: 'based on typical step durations:', ms }], context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
-  await runSteps(getMachineTurnSteps(node, context.state()).upgrade, restarts, context);
-  if (isMachineTurnOver(node, context) || (kind === 'split' && isTurnSplitAroundNodeReboots(node, context.state()))) return;
+  await runSteps(getMachinePatchSteps(node, context.state()).upgrade, restarts, context);
+  if (isMachineFinishedOrSkipped(node, context) || (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))) return;
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
-  const { rest } = getMachineTurnSteps(node, context.state());
+  const { rest } = getMachinePatchSteps(node, context.state());
   await runSteps(rest, restarts, context);
-  if (isMachineTurnOver(node, context)) return;
+  if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = rest.some(isRestart);
   const left = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
   await context.record({ type: 'node.done', node, stage: stage.name, packages: set?.changes.length ?? 0, rebooted, left });
@@ -188,7 +189,7 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
       // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
       if (isRestart(step)) release = await restarts.acquire();
       await executeMachineStep(step, context);
-      if (isMachineTurnOver(step.node, context)) return;
+      if (isMachineFinishedOrSkipped(step.node, context)) return;
     }
   } finally {
     release?.();
@@ -196,7 +197,7 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
 }
 
 function isRestart({ kind }: MachineStep): boolean {
-  return getShortStepKind(kind) === 'restart';
+  return getStepKindWithoutStage(kind) === 'restart';
 }
 
 /**
@@ -213,7 +214,7 @@ export async function executeMachineStep(step: MachineStep, context: RunContext)
 }
 
 /** Returns true if this machine has already been patched, has failed or was skipped in this run. */
-export function isMachineTurnOver(machine: string, context: RunContext): boolean {
+export function isMachineFinishedOrSkipped(machine: string, context: RunContext): boolean {
   return context.state().nodesDone.some(({ node }) => node === machine);
 }
 
@@ -225,7 +226,7 @@ export async function handleMachineFailure(step: MachineStep, { code, draft }: P
   // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
   const reason = toPauseReason(draft, 'proxroll run');
   const failure = { code, reason };
-  const undo = await catchAsSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
+  const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
   if (undo === undefined || 'why' in undo) {
@@ -285,10 +286,14 @@ function formatCauseAndAdvice(reason: PauseReason): string {
 }
 
 async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
-  const notes = await catchAsSkipReason(step.node, context.runtime, () => findStage(step, context)?.afterFailure?.(step, context) ?? []);
+  const notes = await runOrReturnSkipReason(
+    step.node,
+    context.runtime,
+    () => findStage(step, context)?.afterFailure?.(step, context) ?? [],
+  );
   return 'why' in notes ? [notes.why] : notes;
 }
 
-function findStage(step: MachineStep, context: RunContext): MachineStage | undefined {
+function findStage(step: MachineStep, context: RunContext): MachinePatchStage | undefined {
   return context.runtime.stages.later.find(({ name }) => name === getStepStageName(step));
 }

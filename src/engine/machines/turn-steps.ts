@@ -1,17 +1,17 @@
 /** Reads the steps that patch a machine from the journal. They may differ from the steps in the original plan. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { isMachineStep, getShortStepKind, type MachineStep } from '../../model/plan/step.ts';
+import { isMachineStep, getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
 import type { RunState } from '../journal/run-state.ts';
 
-export interface MachineTurnSteps {
+export interface MachinePatchSteps {
   /** The steps up to the end of the upgrade. */
   readonly upgrade: readonly MachineStep[];
   /** The steps that follow the upgrade, starting with the restart if there is one. */
   readonly rest: readonly MachineStep[];
 }
 
-export function splitStepsAtRestart(steps: readonly MachineStep[]): MachineTurnSteps {
-  const found = steps.findIndex(({ kind }) => /^(restart|open|clean-up|prove)$/.test(getShortStepKind(kind)));
+export function splitStepsAtRestart(steps: readonly MachineStep[]): MachinePatchSteps {
+  const found = steps.findIndex(({ kind }) => /^(restart|open|clean-up|prove)$/.test(getStepKindWithoutStage(kind)));
   const index = found === -1 ? steps.length : found;
   return { upgrade: steps.slice(0, index), rest: steps.slice(index) };
 }
@@ -23,13 +23,13 @@ export function insertPrecheckStep({ steps, precheck }: MachinePlan): readonly M
 }
 
 /** Returns the machine's journaled steps, divided at its restart. Both lists are empty until work on the machine has begun. */
-export function getMachineTurnSteps(machine: string, state: Pick<RunState, 'waves'>): MachineTurnSteps {
+export function getMachinePatchSteps(machine: string, state: Pick<RunState, 'waves'>): MachinePatchSteps {
   const planned = splitStepsAtRestart(getWaveSteps(`turn:${machine}`, state) ?? []);
   return { ...planned, rest: getWaveSteps(`after:${machine}`, state) ?? planned.rest };
 }
 
 /** Returns true if the machine's remaining steps were planned again after its upgrade. */
-export function isTurnReplanned(machine: string, state: Pick<RunState, 'waves'>): boolean {
+export function wasMachineReplannedAfterUpgrade(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return getWaveSteps(`after:${machine}`, state) !== undefined;
 }
 
@@ -37,10 +37,10 @@ export function isTurnReplanned(machine: string, state: Pick<RunState, 'waves'>)
  * Returns true if the guest's restart and verification are deferred until the nodes are patched. They are not deferred if the health check
  * after the upgrade found the guest broken.
  */
-export function isTurnSplitAroundNodeReboots(machine: string, state: Pick<RunState, 'waves'>): boolean {
+export function isGuestRestartDeferredToNodeReboot(machine: string, state: Pick<RunState, 'waves'>): boolean {
   return (
-    getMachineTurnSteps(machine, state).upgrade.some(({ kind }) => getShortStepKind(kind) === 'precheck') &&
-    !isTurnReplanned(machine, state)
+    getMachinePatchSteps(machine, state).upgrade.some(({ kind }) => getStepKindWithoutStage(kind) === 'precheck') &&
+    !wasMachineReplannedAfterUpgrade(machine, state)
   );
 }
 

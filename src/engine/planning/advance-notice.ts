@@ -13,7 +13,7 @@ export async function markUpcomingRunAnnounced(store: StateStore, startsMs: numb
 
 export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: number): Promise<boolean> {
   const text = await store.read(path);
-  return text !== undefined && isSameScheduledStart(Number(text), startsMs);
+  return text !== undefined && isSameScheduledRunTime(Number(text), startsMs);
 }
 
 /**
@@ -21,6 +21,6 @@ export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: numbe
  * `RandomizedDelaySec` shifts the time after each boot, possibly past midnight, and because an hourly timer should be announced only once a
  * day.
  */
-export function isSameScheduledStart(firstMs: number, secondMs: number): boolean {
+export function isSameScheduledRunTime(firstMs: number, secondMs: number): boolean {
   return Math.abs(firstMs - secondMs) < 12 * hourMs || new Date(firstMs).toDateString() === new Date(secondMs).toDateString();
 }

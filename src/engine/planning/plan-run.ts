@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import {
   admitRun,
-  getOriginalTrigger,
+  getOriginalRunTrigger,
   triggerRequiresPlanApproval,
   type RunTrigger,
-  type AdmissionVerdict,
+  type RunAdmissionVerdict,
 } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -16,18 +16,18 @@ import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { deleteApproval, readApprovedPlan } from './approval.ts';
-import { readClusterHoldIfTimer } from '../safety/cluster-hold.ts';
+import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildFullPlan } from '../lifecycle/run-stages.ts';
-import { saveRunFile } from '../journal/stored-runs.ts';
+import { writeFileToRunDirectory } from '../journal/stored-runs.ts';
 import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from './saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
-export class AdmissionRefusedError extends Error {
-  override readonly name = 'AdmissionRefusedError';
-  constructor(readonly verdict: Extract<AdmissionVerdict, { kind: 'blocked' | 'held' }>) {
+export class RunStartRefusedError extends Error {
+  override readonly name = 'RunStartRefusedError';
+  constructor(readonly verdict: Extract<RunAdmissionVerdict, { kind: 'blocked' | 'held' }>) {
     super('the run was not admitted');
   }
 }
@@ -36,7 +36,7 @@ export class AdmissionRefusedError extends Error {
  * Plans the run and journals the plan.
  *
  * @param trigger - Who started this process, which may differ from who started the run.
- * @throws AdmissionRefusedError if the gate refuses the plan.
+ * @throws RunStartRefusedError if the gate refuses the plan.
  * @throws PauseError if the operator asked for a different plan.
  */
 export async function planAndAdmitRun(cluster: ClusterState, context: RunContext, trigger: RunTrigger): Promise<void> {
@@ -46,17 +46,17 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const { run, only } = state;
   const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
   const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true });
-  const [hold, approval] = [await readClusterHoldIfTimer(trigger, runtime), await readApprovedPlan(ports.store)];
+  const [hold, approval] = [await readClusterHoldForScheduledRun(trigger, runtime), await readApprovedPlan(ports.store)];
   const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
   const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval, requestedPlan });
   if (verdict.kind !== 'admit') {
     await savePlanByDigest(ports.store, plan);
     if (verdict.kind === 'plan-changed') throw await createPlanChangedPause(verdict.requested, plan, context);
     assert(verdict.kind === 'blocked' || verdict.kind === 'held', `the admission gate answered ${verdict.kind} to a complete request`);
-    throw new AdmissionRefusedError(verdict);
+    throw new RunStartRefusedError(verdict);
   }
-  await saveRunFile(ports.store, run, 'snapshot.json', cluster);
-  await saveRunFile(ports.store, run, 'plan.json', plan);
+  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', cluster);
+  await writeFileToRunDirectory(ports.store, run, 'plan.json', plan);
   await context.record({ type: 'plan.made', plan, findings });
   if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
 }
@@ -71,7 +71,7 @@ export async function deleteUsedApproval(runtime: Runtime, state: RunState, trig
 }
 
 function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
-  return state.approved !== undefined || triggerRequiresPlanApproval(getOriginalTrigger(trigger, state), config);
+  return state.approved !== undefined || triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, state), config);
 }
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {

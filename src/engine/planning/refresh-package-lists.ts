@@ -6,7 +6,7 @@ import { tryQuery, type Query } from '../../clients/core/query.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Argv } from '../../ports/shell.ts';
-import { getStageResultsOrEmpty, queryMachineStages } from '../lifecycle/run-stages.ts';
+import { getStageResultsOrEmpty, queryAllNonNodeStages } from '../lifecycle/run-stages.ts';
 import type { Runtime, PackageListRefresh } from '../runtime.ts';
 
 /**
@@ -23,7 +23,9 @@ export async function refreshPackageLists(
 ): Promise<readonly Finding[]> {
   const noWaiting = AbortSignal.abort();
   const others =
-    only.length > 0 ? [] : await queryMachineStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
+    only.length > 0
+      ? []
+      : await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
   const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
   const machines = others.flatMap(getStageResultsOrEmpty);
   if (nodes.length + machines.length > 0) onBegin(nodes.length + machines.length);

@@ -5,7 +5,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { toRunArguments, type RunRequest } from '../lifecycle/run-request.ts';
+import { buildRunCliArguments, type RunRequest } from '../lifecycle/run-request.ts';
 
 const maxSavedPlans = 50;
 
@@ -74,7 +74,7 @@ async function readPlan(
 }
 
 export function formatProxrollCommand(command: 'plan' | 'run', request: RunRequest): string {
-  return ['proxroll', command, ...toRunArguments(request)].join(' ');
+  return ['proxroll', command, ...buildRunCliArguments(request)].join(' ');
 }
 
 /** Describes in one line how the plan differs from the approved one, or says that the approved plan is no longer saved. */

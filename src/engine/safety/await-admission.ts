@@ -5,9 +5,9 @@
 import {
   admitRun,
   triggerRequiresPlanApproval,
-  type AdmissionRequest,
+  type RunAdmissionRequest,
   type RunTrigger,
-  type AdmissionVerdict,
+  type RunAdmissionVerdict,
 } from '../../gates/admission.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
@@ -17,7 +17,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readApprovedPlan } from '../planning/approval.ts';
 import type { RunOptions } from '../lifecycle/execute-run.ts';
-import { readClusterHoldIfTimer } from './cluster-hold.ts';
+import { readClusterHoldForScheduledRun } from './cluster-hold.ts';
 import { clearControlRequest, readControlRequest } from '../lifecycle/control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { buildFullPlan } from '../lifecycle/run-stages.ts';
@@ -48,14 +48,14 @@ const pollMs = 10_000;
 /** Each check uses about one CPU second on every node, so the interval grows to this limit during a long wait. */
 const maxPollMs = 60_000;
 
-export async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
+export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
   const { store, clock } = runtime.ports;
   const { trigger } = options;
   const startedAtMs = clock.now();
   const startMs = clock.elapsed();
   let transientMs = startMs;
   let reported: string | undefined;
-  const decide = (facts: Partial<AdmissionRequest>): AdmissionVerdict => {
+  const decide = (facts: Partial<RunAdmissionRequest>): RunAdmissionVerdict => {
     const nowMs = clock.elapsed();
     const wait = {
       elapsedMs: nowMs - startMs,
@@ -89,7 +89,7 @@ export async function waitForAdmission(runtime: Runtime, options: RunOptions): P
     const intervalMs = observation.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
     await sleepUnlessCancelled(runtime, Math.min(verdict.remainingMs, intervalMs), options.stop);
     if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
-    const early = decide({ hold: await readClusterHoldIfTimer(trigger, runtime) });
+    const early = decide({ hold: await readClusterHoldForScheduledRun(trigger, runtime) });
     if (early.kind === 'held') return giveUp(store, early);
     observation = await observeAgain(runtime, options, observation);
   }

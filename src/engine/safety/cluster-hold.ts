@@ -15,6 +15,9 @@ export async function readClusterHold(localShell: HostShell, clock: Pick<Clock, 
 }
 
 /** Reads the cluster-wide hold if the timer started this run. The hold does not apply to runs that are started manually. */
-export async function readClusterHoldIfTimer(trigger: RunTrigger, { ports: { shell, clock } }: Runtime): Promise<ClusterHold | undefined> {
+export async function readClusterHoldForScheduledRun(
+  trigger: RunTrigger,
+  { ports: { shell, clock } }: Runtime,
+): Promise<ClusterHold | undefined> {
   return trigger.kind === 'timer' ? readClusterHold({ shell, host: { name: 'this node', own: true } }, clock) : undefined;
 }

@@ -4,15 +4,15 @@
  */
 import { assessMachineDowntime, type MachineDependency } from '../../gates/disruption.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import type { StepRecoveryData } from '../../model/run/event.ts';
+import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import { getShortStepKind, type Step } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
 import type { StepHandler } from '../steps/step-handler.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
-import { queryOrThrowStepNotStarted } from '../steps/transient-errors.ts';
-import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../steps/transient-errors.ts';
+import { retractRunWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 
 const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'shut-guests', 'roll-back']);
 
@@ -22,7 +22,7 @@ const pollMs = 5000;
 const warnAfterMs = 30_000;
 
 export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
-  return disruptiveSteps.has(getShortStepKind(kind));
+  return disruptiveSteps.has(getStepKindWithoutStage(kind));
 }
 
 /**
@@ -32,10 +32,10 @@ export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
  * @throws ProcessStoppedError if the process is stopped during the wait.
  * @throws StepNotStartedError if the dependencies cannot be read right now.
  */
-export async function waitForDisruptionGate(
+export async function waitUntilMachineMayGoDown(
   step: Step,
   handler: StepHandler<Step>,
-  remembered: StepRecoveryData,
+  remembered: StepCrashRecoveryData,
   context: RunContext,
 ): Promise<void> {
   if (handler.dependencies === undefined) throw new Error(`${step.id} takes a machine down, but does not report what depends on it`);
@@ -43,11 +43,11 @@ export async function waitForDisruptionGate(
   const beganMs = clock.elapsed();
   let warning: WarningEvent | undefined;
   for (;;) {
-    const dependencies: readonly QueryResult<MachineDependency>[] = await queryOrThrowStepNotStarted(
+    const dependencies: readonly QueryResult<MachineDependency>[] = await wrapQueryErrorAsStepNotStarted(
       handler.dependencies(step, remembered, context),
     );
     const verdict = assessMachineDowntime(dependencies);
-    if (verdict.kind === 'proceed') return withdrawWarning(warning, 'it is now safe to take it down', context);
+    if (verdict.kind === 'proceed') return retractRunWarning(warning, 'it is now safe to take it down', context);
     const waitedMs = clock.elapsed() - beganMs;
     if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createUnsafeRebootPause(step, verdict);
     if (context.stop.aborted) throw new ProcessStoppedError(step);

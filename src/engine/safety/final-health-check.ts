@@ -1,9 +1,9 @@
 /** Runs a final health check on everything that the run has touched. */
-import { listDownNodesAndGuests, omitCoveredProbes } from '../../gates/recovery.ts';
+import { listDownNodesAndGuests, omitDuplicateGuestProbes } from '../../gates/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { GuestHealthBaseline, HealthProblem } from '../../model/run/health.ts';
 import type { RunContext } from '../run-context.ts';
-import { toGuestRecoveryTargets, waitForRecovery, type RecoveryProbeTarget } from './recovery-gate.ts';
+import { buildGuestRecoveryProbeTargets, waitForRecovery, type RecoveryProbeTarget } from './recovery-gate.ts';
 
 /** The timeout is short, because every machine was already verified once and only a brief outage has to be tolerated. */
 const timeoutMs = 3 * 60_000;
@@ -42,6 +42,6 @@ function listTargets(context: RunContext): readonly RecoveryProbeTarget[] {
   // A guest may have been probed several times. The first result is used, because it shows the guest before the run changed anything.
   const first = new Map<number, GuestHealthBaseline>();
   for (const guest of baselines.flatMap(({ guests }) => guests)) if (!first.has(guest.vmid)) first.set(guest.vmid, guest);
-  const guests = [...first.values()].map((guest) => omitCoveredProbes(guest, machines));
-  return [...machines, ...toGuestRecoveryTargets(guests, context)];
+  const guests = [...first.values()].map((guest) => omitDuplicateGuestProbes(guest, machines));
+  return [...machines, ...buildGuestRecoveryProbeTargets(guests, context)];
 }

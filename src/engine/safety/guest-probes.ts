@@ -3,12 +3,12 @@ import { guestAgentPingQuery } from '../../clients/proxmox/guests/agent-ping.ts'
 import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
-import { findServiceCheckFailure } from '../../clients/linux/service-check.ts';
+import { probeServiceAndGetFailure } from '../../clients/linux/service-check.ts';
 import { getMachineSettings, getMachineSshTarget } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { ProbeResult } from '../../gates/recovery.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { GuestFacts, NamedGuest } from '../../model/guests/guest.ts';
+import type { GuestFacts, GuestIdentity } from '../../model/guests/guest.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { parseServiceCheck } from '../../model/network/service-check.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../run-context.ts';
@@ -34,7 +34,7 @@ export interface GuestProbeResults {
  * @param lastAddress - The address to use if the guest does not currently report an address.
  */
 export async function probeGuest(
-  { vmid, kind, title }: NamedGuest,
+  { vmid, kind, title }: GuestIdentity,
   probes: readonly string[],
   lastAddress: string | undefined,
   context: RunContext,
@@ -57,7 +57,7 @@ export async function probeGuest(
   const [address = lastAddress ?? ssh?.address] = valueOrDefault(await tryQuery({ shell: ports.shell, host }, globalIpAddressesQuery), []);
   const checked = checks.map(async (check) => ({
     name: check.text,
-    ...omitUndefined({ failure: await findServiceCheckFailure(check, address, ports) }),
+    ...omitUndefined({ failure: await probeServiceAndGetFailure(check, address, ports) }),
   }));
   return { results: [...results, ...(await Promise.all(checked))], ...omitUndefined({ address }) };
 }

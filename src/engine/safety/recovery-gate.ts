@@ -1,7 +1,7 @@
 /**
  * Records which health probes each guest passes before its restart, and makes the run wait until the guest passes the same probes again.
  */
-import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
+import { findPostRestartHealthProblem, type ProbeResult } from '../../gates/recovery.ts';
 import { formatShortList, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
@@ -10,10 +10,10 @@ import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
 import type { RunContext } from '../run-context.ts';
-import { createRequestedPause, CancelRequestedError } from '../lifecycle/control-requests.ts';
+import { createUserRequestedPauseError, CancelRequestedError } from '../lifecycle/control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { listGuestProbes, probeGuest } from './guest-probes.ts';
-import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
+import { retractRunWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { getPollIntervalMs, retryTransientErrors } from '../steps/waiting.ts';
 
@@ -37,7 +37,7 @@ const warnAfterMs = 2 * 60_000;
  * @param turn - The name of the node or machine whose update restarts the guests.
  * @throws PauseError if a guest's node cannot be queried.
  */
-export async function recordGuestBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
+export async function recordGuestHealthBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
   const { config, ports } = context.runtime;
   const recorded = new Set(getBaselines(turn, context).map(({ vmid }) => vmid));
   const candidates = guests.filter((guest) => !recorded.has(guest.vmid) && listGuestProbes(guest, config).length > 0);
@@ -80,17 +80,17 @@ export async function waitForRestartedGuestsOrPause(turn: string, context: RunCo
   const baselines = getBaselines(turn, context).filter(({ vmid }) => !context.state().acceptedDown.includes(vmid));
   const beganMs = clock.elapsed();
   let warning: WarningEvent | undefined;
-  const problems = await waitForRecovery(toGuestRecoveryTargets(baselines, context), timeoutMs, context, async (open) => {
+  const problems = await waitForRecovery(buildGuestRecoveryProbeTargets(baselines, context), timeoutMs, context, async (open) => {
     const waitedFor = open.map(formatHealthProblem).join('; ');
     const request = await context.readControlRequest();
     if (request === 'stop') throw new CancelRequestedError(`the run was cancelled while waiting for ${waitedFor}`);
-    if (request === 'pause' || context.stop.aborted) throw createRequestedPause(`it waited for ${waitedFor}`);
+    if (request === 'pause' || context.stop.aborted) throw createUserRequestedPauseError(`it waited for ${waitedFor}`);
     if (warning !== undefined || clock.elapsed() - beganMs < warnAfterMs) return;
     const what = `the run will wait up to ${formatDuration(timeoutMs)} for restarted guests: ${waitedFor}`;
     warning = { type: 'warned', subject: turn, what, next: 'check their consoles' };
     await context.record(warning);
   });
-  if (problems.length === 0) return withdrawWarning(warning, 'its guests answer again', context);
+  if (problems.length === 0) return retractRunWarning(warning, 'its guests answer again', context);
   const silent = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
   const [does, it] = silent.length === 1 ? ['does', 'it'] : ['do', 'them'];
   throw new PauseError('guest.unresponsive', {
@@ -105,7 +105,10 @@ export async function waitForRestartedGuestsOrPause(turn: string, context: RunCo
  * Lists the guests that must recover after a restart. A guest is omitted if it passed no probe before, or if its own update has already
  * failed.
  */
-export function toGuestRecoveryTargets(baselines: readonly GuestHealthBaseline[], context: RunContext): readonly RecoveryProbeTarget[] {
+export function buildGuestRecoveryProbeTargets(
+  baselines: readonly GuestHealthBaseline[],
+  context: RunContext,
+): readonly RecoveryProbeTarget[] {
   const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
   return baselines
     .filter(({ title, probes }) => probes.length > 0 && !failed.has(title))
@@ -131,7 +134,7 @@ export async function waitForRecovery(
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
   for (let open = targets; ;) {
-    const verdicts = await mapLimited(open, async (target) => assessRecovery({ ...target, observed: await observe(target) }));
+    const verdicts = await mapLimited(open, async (target) => findPostRestartHealthProblem({ ...target, observed: await observe(target) }));
     const problems = verdicts.flatMap((problem) => problem ?? []);
     const waitedMs = clock.elapsed() - beganMs;
     if (problems.length === 0 || waitedMs >= timeoutMs) return problems;

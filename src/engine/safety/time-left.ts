@@ -2,14 +2,14 @@
 import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
-import { parseMaintenanceWindow, getWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
+import { parseMaintenanceWindow, getMaintenanceWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
 
 const nextWindowHint = 'proxroll.timer will resume the run in the next window; to resume it manually in that window: proxroll resume';
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
-export interface TurnTimeEstimate {
+export interface PatchDurationEstimate {
   readonly what: string;
   readonly ms: number;
 }
@@ -19,7 +19,7 @@ export interface TurnTimeEstimate {
  *
  * @throws PauseError with the code `window.closed` or `run.deadline` if there is not.
  */
-export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTimeEstimate[], context: RunContext): void {
+export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
   const nowMs = ports.clock.now();
   const state = context.state();
@@ -39,7 +39,7 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
       next: `make the window longer, or wait: ${nextWindowHint}`,
     });
   // Pauses do not count towards the time limit, because the next window may be a week away.
-  const lateMs = getActiveDurationMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
+  const lateMs = getDurationExcludingPausesMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
       what: `${machine} was not started: the run would exceed its time limit`,
@@ -56,7 +56,7 @@ function formatRoughDuration(ms: number): string {
 export function getConfiguredWindowStatus(config: Config, nowMs: number): MaintenanceWindowStatus {
   if (config.windows.length === 0) return { kind: 'always' };
   const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
-  return getWindowStatus(windows, nowMs, config.time_zone);
+  return getMaintenanceWindowStatus(windows, nowMs, config.time_zone);
 }
 
 /** Returns the time at which the next window opens, or the current time if one is open or none is configured. */

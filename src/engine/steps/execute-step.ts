@@ -2,35 +2,35 @@
  * Executes one step: journals the start, runs the handler, waits until the step's goal is reached, and journals the end. If an earlier
  * process was interrupted during the step, the step is repeated only if a probe shows that it did not take effect.
  */
-import type { StepRecoveryData } from '../../model/run/event.ts';
+import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import type { StepTraits } from '../../model/plan/step-traits.ts';
+import type { StepKindProperties } from '../../model/plan/step-traits.ts';
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
 import type { RunContext } from '../run-context.ts';
 import type { PendingStepStatus, StepHandler, StepProbeResult } from './step-handler.ts';
-import { createRequestedPause, ProcessStoppedError, CancelRequestedError } from '../lifecycle/control-requests.ts';
-import { isDisruptiveStep, waitForDisruptionGate } from '../safety/disruption-gate.ts';
+import { createUserRequestedPauseError, ProcessStoppedError, CancelRequestedError } from '../lifecycle/control-requests.ts';
+import { isDisruptiveStep, waitUntilMachineMayGoDown } from '../safety/disruption-gate.ts';
 import { isTransientError, StepNotStartedError } from './transient-errors.ts';
 import {
   hostReachableAgainMessage,
   createUnresponsiveHostWarning,
   getUnresponsiveHostName,
   createUnresponsiveHostPause,
-  withdrawWarning,
+  retractRunWarning,
   type WarningEvent,
 } from './unresponsive-hosts.ts';
-import { watchForSlowStepStart } from './slow-start.ts';
-import { getStepLimits, getStepHandler, type StepLimits } from './step-limits.ts';
-import { getPollIntervalMs, sleepUntilRemoteWorkEnds } from './waiting.ts';
+import { startSlowStepStartWarningTimer } from './slow-start.ts';
+import { getStepTimeoutAndRetryLimits, getStepHandler, type StepTimeoutAndRetryLimits } from './step-limits.ts';
+import { getPollIntervalMs, sleepUntilRemoteJobEnds } from './waiting.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 interface StepExecution {
   readonly step: Step;
   readonly handler: StepHandler<Step>;
-  readonly traits: StepTraits;
-  readonly limits: StepLimits;
+  readonly traits: StepKindProperties;
+  readonly limits: StepTimeoutAndRetryLimits;
   readonly context: RunContext;
 }
 
@@ -42,7 +42,7 @@ interface StepExecution {
  */
 export async function executeStep(step: Step, context: RunContext, recheck?: () => Promise<void>): Promise<void> {
   const { handler, traits } = getStepHandler(step, context.runtime.stages);
-  const execution: StepExecution = { step, handler, traits, limits: getStepLimits(traits, context.runtime.config), context };
+  const execution: StepExecution = { step, handler, traits, limits: getStepTimeoutAndRetryLimits(traits, context.runtime.config), context };
   const state = context.state().steps.get(step.id);
   if (state?.status === 'done') return;
   if (state?.status !== 'in-flight') await honorControlRequest(execution);
@@ -65,7 +65,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
       ...omitUndefined({ detail, kernel, managed }),
     });
 
-  let memo: StepRecoveryData;
+  let memo: StepCrashRecoveryData;
   if (state?.status === 'in-flight') {
     memo = state.remembered;
     const result = await pollUntilAnswered(execution, memo, untilMs);
@@ -79,7 +79,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
     const beganMs = clock.elapsed();
     const failure = await tryRun(execution, memo, async () => {
       if (!isFirst) await recheckOutsideDeadline();
-      if (isDisruptiveStep(step)) await outsideDeadline(() => waitForDisruptionGate(step, handler, memo, context));
+      if (isDisruptiveStep(step)) await outsideDeadline(() => waitUntilMachineMayGoDown(step, handler, memo, context));
     });
     const result = await pollUntilSettled(execution, memo, untilMs, failure?.message, beganMs);
     if (result.yes) return done('ran', result);
@@ -105,13 +105,13 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
  */
 async function honorControlRequest({ step, traits, context }: StepExecution): Promise<void> {
   const request = await context.readControlRequest();
-  if (request === 'pause') throw createRequestedPause(`the next step is "${formatStepTitle(step.id)}"`);
+  if (request === 'pause') throw createUserRequestedPauseError(`the next step is "${formatStepTitle(step.id)}"`);
   if (request === 'stop' && traits.restoresNode !== true) throw new CancelRequestedError(`asked to stop before ${step.id}`);
 }
 
 async function tryRun(
   { step, handler, context }: StepExecution,
-  memo: StepRecoveryData,
+  memo: StepCrashRecoveryData,
   prepare: () => Promise<void>,
 ): Promise<Error | undefined> {
   try {
@@ -130,7 +130,7 @@ async function tryRun(
  */
 async function pollUntilSettled(
   execution: StepExecution,
-  memo: StepRecoveryData,
+  memo: StepCrashRecoveryData,
   untilMs: number,
   failure: string | undefined,
   beganMs: number,
@@ -148,7 +148,7 @@ async function pollUntilSettled(
     let afterMs: number | undefined;
     if (result.answered) {
       const { answer } = result;
-      warning = await withdrawWarning(warning, hostReachableAgainMessage, context);
+      warning = await retractRunWarning(warning, hostReachableAgainMessage, context);
       lastResponseMs = answeredMs = clock.elapsed();
       if (answer.yes) return answer;
       if (failure !== undefined) return { yes: false, seen: failure, ...omitUndefined({ timeoutCode: answer.timeoutCode }) };
@@ -169,13 +169,13 @@ async function pollUntilSettled(
 }
 
 /** Polls a step that an earlier process left unfinished, until it is clear whether the step took effect. */
-async function pollUntilAnswered(execution: StepExecution, memo: StepRecoveryData, untilMs: number): Promise<StepProbeResult> {
+async function pollUntilAnswered(execution: StepExecution, memo: StepCrashRecoveryData, untilMs: number): Promise<StepProbeResult> {
   const beganMs = execution.context.runtime.ports.clock.elapsed();
   let warning: WarningEvent | undefined;
   for (;;) {
     const result = await tryProbe(execution, memo);
     if (result.answered) {
-      await withdrawWarning(warning, hostReachableAgainMessage, execution.context);
+      await retractRunWarning(warning, hostReachableAgainMessage, execution.context);
       return result.answer;
     }
     assertWithinSilenceLimit(execution, beganMs, result.error);
@@ -189,9 +189,9 @@ async function readMemoWithRetries(
   execution: StepExecution,
   untilMs: () => number,
   recheckOutsideDeadline: () => Promise<void>,
-): Promise<StepRecoveryData> {
+): Promise<StepCrashRecoveryData> {
   const { step, handler, context } = execution;
-  const slowness = watchForSlowStepStart(step, context);
+  const slowness = startSlowStepStartWarningTimer(step, context);
   try {
     for (let wasUnreachable = false; ;) {
       try {
@@ -216,7 +216,7 @@ async function readMemoWithRetries(
 
 type ProbeAttempt = { readonly answered: true; readonly answer: StepProbeResult } | { readonly answered: false; readonly error: Error };
 
-async function tryProbe({ step, handler, context }: StepExecution, memo: StepRecoveryData): Promise<ProbeAttempt> {
+async function tryProbe({ step, handler, context }: StepExecution, memo: StepCrashRecoveryData): Promise<ProbeAttempt> {
   try {
     return { answered: true, answer: await handler.probe(step, memo, context) };
   } catch (error) {
@@ -297,7 +297,7 @@ async function sleepOrTimeOut(
     const { code, reason } = handler.onTimeout(step, seen, next);
     throw new PauseError(timeoutCode ?? code, reason);
   }
-  await sleepUntilRemoteWorkEnds(
+  await sleepUntilRemoteJobEnds(
     Math.min(afterMs ?? getPollIntervalMs(limits.deadlineMs - leftMs, getPollMs(handler)), leftMs),
     context,
     step.node,

@@ -1,7 +1,7 @@
 /** Decides how an error is handled: by pausing the run, by skipping one machine, or by reporting a bug. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
-import { getPauseTraits, PauseError, type PauseReason } from '../../model/run/pause.ts';
+import { getPauseCodeProperties, PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { DiskFullError } from '../../ports/store.ts';
@@ -48,7 +48,7 @@ function formatStoppedGuests(context: RunContext): string {
 }
 
 /** Returns the result of `work`, or the reason to skip the machine if it fails. Errors that affect the whole run are rethrown. */
-export async function catchAsSkipReason<T>(
+export async function runOrReturnSkipReason<T>(
   machine: string,
   runtime: Pick<Runtime, 'onBug'>,
   work: () => T | Promise<T>,
@@ -76,7 +76,7 @@ export function toMachineFailure(machine: string, error: unknown, context: RunCo
 }
 
 function affectsWholeRun(error: unknown): boolean {
-  if (error instanceof PauseError) return getPauseTraits(error.code).whole === true;
+  if (error instanceof PauseError) return getPauseCodeProperties(error.code).whole === true;
   return error instanceof ProcessStoppedError || error instanceof CancelRequestedError || error instanceof DiskFullError;
 }
 

@@ -2,12 +2,12 @@
 import { formatDuration } from '../../model/text/format.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
-import { hostReachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
+import { hostReachableAgainMessage, retractRunWarning, type WarningEvent } from './unresponsive-hosts.ts';
 
 /** The delay before the warning. A timer triggers the warning, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;
 
-export interface SlowStepStartWatch {
+export interface SlowStepStartMonitor {
   noteFailure(error: Error): void;
   /** Call this when the machine has responded. It stops the timer and retracts the warning if one was issued. */
   answered(): Promise<void>;
@@ -15,7 +15,7 @@ export interface SlowStepStartWatch {
   stop(): Promise<void>;
 }
 
-export function watchForSlowStepStart({ node }: Step, context: RunContext): SlowStepStartWatch {
+export function startSlowStepStartWarningTimer({ node }: Step, context: RunContext): SlowStepStartMonitor {
   const timer = new AbortController();
   let reason = 'it may be overloaded';
   let warning: WarningEvent | undefined;
@@ -35,7 +35,7 @@ export function watchForSlowStepStart({ node }: Step, context: RunContext): Slow
     noteFailure: ({ message }) => (reason = message),
     answered: async () => {
       await stop();
-      warning = await withdrawWarning(warning, hostReachableAgainMessage, context);
+      warning = await retractRunWarning(warning, hostReachableAgainMessage, context);
     },
     stop,
   };

@@ -1,10 +1,10 @@
 /** Defines the contract between the step executor and the stages, which implement one handler for each kind of step. */
 import type { MachineDependency } from '../../gates/disruption.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { StepTraits } from '../../model/plan/step-traits.ts';
+import type { StepKindProperties } from '../../model/plan/step-traits.ts';
 import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { HaManagedGuest, StepRecoveryData } from '../../model/run/event.ts';
+import type { HaManagedGuest, StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { PauseCode, PauseReasonTemplate } from '../../model/run/pause.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
@@ -13,7 +13,7 @@ import { buildMachineStepId } from './step-ids.ts';
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
  * limits.
  */
-export interface StepHandler<S, R extends StepRecoveryData = StepRecoveryData> {
+export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecoveryData> {
   /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
   remember?(step: S, context: RunContext): Promise<R>;
   /**
@@ -65,7 +65,7 @@ export type StepProbeResult =
   | (PendingStepStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number });
 
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
-export function pauseOnTimeout(
+export function createPauseOnTimeoutHandler(
   code: PauseCode,
   what: (node: string) => string,
   next: string | ((node: string, retryCommand: string) => string),
@@ -79,7 +79,7 @@ export function pauseOnTimeout(
 export type NodeStepHandlers = { readonly [K in NodeStepKind]: StepHandler<Extract<NodeStep, { kind: K }>> };
 
 export interface MachineStepHandler extends StepHandler<MachineStep> {
-  readonly traits: StepTraits;
+  readonly traits: StepKindProperties;
 }
 
 export function createMachineStep(stage: string, machine: string, name: string, { traits }: MachineStepHandler, why: string): MachineStep {

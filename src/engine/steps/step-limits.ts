@@ -1,23 +1,23 @@
 /** Looks up a step's handler, and derives its limits from the `deadlines` and `attempts` settings. */
 import type { Config } from '../../config/schema.ts';
-import { traitsByStepKind, type StepTraits } from '../../model/plan/step-traits.ts';
-import { isMachineStep, getShortStepKind, type Step } from '../../model/plan/step.ts';
+import { propertiesByStepKind, type StepKindProperties } from '../../model/plan/step-traits.ts';
+import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
 import type { StepHandler } from './step-handler.ts';
 import type { Stages } from '../runtime.ts';
 
 interface ResolvedStepHandler {
   readonly handler: StepHandler<Step>;
-  readonly traits: StepTraits;
+  readonly traits: StepKindProperties;
 }
 
 /** Returns `undefined` for a step that was planned by a different release and is unknown to this one. */
 export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedStepHandler | undefined {
   if (!isMachineStep(step)) {
     if (!Object.hasOwn(nodes.steps, step.kind)) return undefined;
-    return { handler: nodes.steps[step.kind], traits: traitsByStepKind[step.kind] };
+    return { handler: nodes.steps[step.kind], traits: propertiesByStepKind[step.kind] };
   }
   const steps = later.find(({ name }) => step.kind.startsWith(`${name}:`))?.steps ?? {};
-  const word = getShortStepKind(step.kind);
+  const word = getStepKindWithoutStage(step.kind);
   const handler = Object.hasOwn(steps, word) ? steps[word] : undefined;
   return handler === undefined ? undefined : { handler, traits: handler.traits };
 }
@@ -32,7 +32,7 @@ export function getStepHandler(step: Step, stages: Stages): ResolvedStepHandler 
   return resolved;
 }
 
-export interface StepLimits {
+export interface StepTimeoutAndRetryLimits {
   /** The run pauses if the step takes longer than this, counted from its start in the current process. */
   readonly deadlineMs: number;
   /** The maximum number of attempts. A step is retried only if it clearly did not take effect. */
@@ -44,10 +44,10 @@ export interface StepLimits {
   readonly silenceMs?: number;
 }
 
-export function getStepLimits(
-  { deadlineKeys: mayTake, attempts: attemptsKey, mustStayReachable: answers }: StepTraits,
+export function getStepTimeoutAndRetryLimits(
+  { deadlineKeys: mayTake, attempts: attemptsKey, mustStayReachable: answers }: StepKindProperties,
   { deadlines, attempts }: Config,
-): StepLimits {
+): StepTimeoutAndRetryLimits {
   return {
     deadlineMs: minutesToMs(mayTake.reduce((minutes, key) => minutes + deadlines[key], 0)),
     attempts: attempts[attemptsKey],

@@ -17,7 +17,7 @@ export class UnreadableStateError extends Error {
  *
  * @throws UnreadableStateError if the value is unknown.
  */
-export function unwrapOrThrow<T>(result: QueryResult<T>): T {
+export function unwrapQueryResultOrThrow<T>(result: QueryResult<T>): T {
   if (!result.known) throw new UnreadableStateError(result.why);
   return result.value;
 }
@@ -40,7 +40,7 @@ export function isTransientError(error: unknown): error is Error {
  *
  * @throws StepNotStartedError if the query fails with a transient error.
  */
-export async function queryOrThrowStepNotStarted<T>(query: Promise<T>): Promise<T> {
+export async function wrapQueryErrorAsStepNotStarted<T>(query: Promise<T>): Promise<T> {
   try {
     return await query;
   } catch (error) {

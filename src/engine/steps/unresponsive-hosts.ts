@@ -62,7 +62,7 @@ export const hostReachableAgainMessage = 'it answers again';
  *
  * @returns Always `undefined`, so that callers can use the result to clear their variable.
  */
-export async function withdrawWarning(
+export async function retractRunWarning(
   warning: WarningEvent | undefined,
   what: string,
   context: Pick<RunContext, 'record'>,
@@ -90,7 +90,7 @@ const graceMs = 10_000;
  * Wraps a shell so that read-only commands are aborted shortly after the process is asked to stop. Otherwise a hung node could use up
  * systemd's two-minute stop timeout. Commands that change something are never aborted, because their outcome would then be unknown.
  */
-export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Clock): Shell {
+export function wrapShellToAbortQueriesOnStop(inner: Shell, stop: AbortSignal, clock: Clock): Shell {
   // All queries share one abort listener, because dozens of nodes are queried at once.
   const pending = new Set<() => void>();
   stop.addEventListener('abort', () => pending.forEach((countDown) => countDown()), { once: true });

@@ -15,10 +15,10 @@ export function getPollIntervalMs(waitedMs: number, pollMs: number, maxMs = 10_0
 }
 
 /** The remote background jobs that are being watched. Each key is the host name and the job name, separated by a space. */
-export type RemoteWorkWatches = Map<string, CompletionWatch>;
+export type RemoteJobWatcherMap = Map<string, CompletionWatch>;
 
-export interface RemoteWorkWaitContext {
-  readonly watches: RemoteWorkWatches;
+export interface RemoteJobWaitContext {
+  readonly watches: RemoteJobWatcherMap;
   readonly runtime: { readonly ports: { readonly clock: Clock } };
   readonly stop: AbortSignal;
 }
@@ -27,7 +27,7 @@ export interface RemoteWorkWaitContext {
  * The result of waiting for a remote job. `not-yet` means that the wait timed out. `cannot` means that the host does not support waiting
  * for the job, so the wait is not tried again.
  */
-export type RemoteWorkWaitResult = 'ended' | 'not-yet' | 'cannot';
+export type RemoteJobWaitResult = 'ended' | 'not-yet' | 'cannot';
 
 interface CompletionWatch {
   readonly host: string;
@@ -46,12 +46,7 @@ const maxWatchesPerHost = 4;
  *
  * @param wait - Blocks until the job ends or a timeout expires. It is not called while an earlier call is pending, and it must not reject.
  */
-export function watchRemoteWork(
-  host: string,
-  what: string,
-  wait: () => Promise<RemoteWorkWaitResult>,
-  context: RemoteWorkWaitContext,
-): void {
+export function watchRemoteJob(host: string, what: string, wait: () => Promise<RemoteJobWaitResult>, context: RemoteJobWaitContext): void {
   const { watches } = context;
   const key = `${host} ${what}`;
   const existing = watches.get(key);
@@ -74,14 +69,14 @@ export function watchRemoteWork(
  * Returns true if the host has reported completion. The watch is then removed, so that a caller whose follow-up query fails does not retry
  * in a tight loop.
  */
-export function consumeRemoteWorkCompletion(host: string, what: string, context: RemoteWorkWaitContext): boolean {
+export function checkAndClearRemoteJobFinished(host: string, what: string, context: RemoteJobWaitContext): boolean {
   const state = context.watches.get(`${host} ${what}`)?.state;
   if (state !== 'ended' && state !== 'reported') return false;
-  stopWatchingRemoteWork(host, what, context);
+  stopWatchingRemoteJob(host, what, context);
   return true;
 }
 
-export function stopWatchingRemoteWork(host: string, what: string, context: RemoteWorkWaitContext): void {
+export function stopWatchingRemoteJob(host: string, what: string, context: RemoteJobWaitContext): void {
   context.watches.delete(`${host} ${what}`);
 }
 
@@ -90,7 +85,7 @@ export function stopWatchingRemoteWork(host: string, what: string, context: Remo
  *
  * @param host - If given, only work on this host ends the sleep.
  */
-export async function sleepUntilRemoteWorkEnds(ms: number, context: RemoteWorkWaitContext, host?: string): Promise<void> {
+export async function sleepUntilRemoteJobEnds(ms: number, context: RemoteJobWaitContext, host?: string): Promise<void> {
   const { clock } = context.runtime.ports;
   const relevant = [...context.watches.values()].filter(
     (watch) => watch.state !== 'reported' && (host === undefined || watch.host === host),

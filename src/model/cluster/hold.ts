@@ -79,7 +79,7 @@ export type HoldStatus =
   | { readonly node: string; readonly known: true; readonly path: string; readonly text: string }
   | { readonly node: string; readonly known: false; readonly why: string };
 
-export function formatUnholdHint(node: string | undefined, path: string): string {
+export function formatReleaseHoldHint(node: string | undefined, path: string): string {
   if (node === undefined) return 'to let the timer start runs again: proxroll unhold --cluster';
   return `to release the hold: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
 }
@@ -89,5 +89,5 @@ export function formatHoldStatus(hold: HoldStatus): string {
   if (!hold.known) return `cannot check whether ${hold.node} is on hold: ${toSingleLine(hold.why)}`;
   const summary = toSingleLine(formatHoldSummary(hold.text));
   const subject = hold.node ?? 'scheduled runs are suspended: the cluster';
-  return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`}); ${formatUnholdHint(hold.node, hold.path)}`;
+  return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`}); ${formatReleaseHoldHint(hold.node, hold.path)}`;
 }

@@ -96,7 +96,7 @@ export interface HostFacts {
   /** The addresses of the interfaces that are up. They are queried only if datacenter.cfg sets a migration network. */
   readonly addresses?: QueryResult<readonly string[]>;
   /** The state of each path on this node that a guest's configuration refers to. */
-  readonly files?: NodePathFactsByName;
+  readonly files?: FileInfoByGuestConfigPath;
   readonly corosyncConfig?: QueryResult<CorosyncConfigFacts>;
   /** The corosync links to other cluster members that are connected. The value is unknown on a standalone node. */
   readonly corosyncLinks: QueryResult<readonly string[]>;
@@ -104,7 +104,7 @@ export interface HostFacts {
   readonly kernelErrors: QueryResult<readonly string[]>;
   /** The names of the transient `proxroll-…` units on the node. */
   readonly ourUnits: QueryResult<readonly string[]>;
-  readonly hold: QueryResult<HoldFacts | 'none'>;
+  readonly hold: QueryResult<HoldFileContents | 'none'>;
   /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;
   /** The installed versions of the packages that matter for compatibility between nodes, such as `pve-qemu-kvm`, keyed by package name. */
@@ -145,7 +145,7 @@ export interface TaskFacts {
 /** A running task of Proxmox Backup Server, with a `type` such as `backup` and an `id` such as `tank:vm/105`. */
 export type BackupServerTask = Omit<TaskFacts, 'upid' | 'node'>;
 
-export interface HoldFacts {
+export interface HoldFileContents {
   readonly path: string;
   readonly text: string;
 }
@@ -218,7 +218,7 @@ export interface FastRebootFacts {
 /**
  * A one-time trial boot of a new kernel. The old kernel remains the default, so a power cycle recovers the node if the new kernel fails.
  */
-export interface KernelTrial {
+export interface KernelTrialBoot {
   readonly by: BootOnceLoader;
   readonly kernel: string;
   readonly before: string;
@@ -254,7 +254,7 @@ export type ZfsHealth =
   | { readonly kind: 'unhealthy'; readonly text: string; readonly pools?: readonly ZfsPoolFacts[] };
 
 /** The type and permissions of a path on a node. `disk` stands for any block device. */
-export interface PathFacts {
+export interface FileTypeAndPermissions {
   readonly kind: 'missing' | 'file' | 'folder' | 'device' | 'disk';
   readonly executable: boolean;
 }
@@ -263,7 +263,7 @@ export interface PathFacts {
  * Describes the files on a node that guests refer to. Each key is a path or a volume (such as `local:snippets/mounts.sh`) as written in a
  * guest's configuration, and `path` is its resolved location on the node.
  */
-export type NodePathFactsByName = Readonly<Record<string, QueryResult<PathFacts & { readonly path: string }>>>;
+export type FileInfoByGuestConfigPath = Readonly<Record<string, QueryResult<FileTypeAndPermissions & { readonly path: string }>>>;
 
 /** A ZFS pool that `zpool status -x` reports. */
 export interface ZfsPoolFacts {

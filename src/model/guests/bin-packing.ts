@@ -2,9 +2,9 @@
  * Assigns guests to nodes when each node has limited capacity and each guest is allowed only on some nodes. The result is deterministic:
  * greedy heuristics are tried first, then a bounded search.
  */
-import { compareNames } from '../text/compare-names.ts';
+import { compareNamesIgnoringCase } from '../text/compare-names.ts';
 
-export interface PackingItem {
+export interface BinPackingItem {
   readonly id: number;
   readonly bytes: number;
   readonly allowed: readonly string[];
@@ -15,10 +15,10 @@ export interface PackingBin {
   readonly roomBytes: number;
 }
 
-export interface PackingResult {
+export interface BinPackingResult {
   /** Maps the id of each placed item to the name of its bin. */
   readonly placed: ReadonlyMap<number, string>;
-  readonly unplaced: readonly PackingItem[];
+  readonly unplaced: readonly BinPackingItem[];
   /** False if the search hit its limit, in which case a complete packing may still exist. */
   readonly exhausted: boolean;
 }
@@ -27,10 +27,10 @@ export interface PackingResult {
 const maxSearchSteps = 200_000;
 
 /** Returns a packing of all items if one is found, and otherwise the packing that places the most bytes. */
-export function packIntoBins(items: readonly PackingItem[], bins: readonly PackingBin[]): PackingResult {
+export function packIntoBins(items: readonly BinPackingItem[], bins: readonly PackingBin[]): BinPackingResult {
   const bySize = [...items].sort((a, b) => b.bytes - a.bytes || a.allowed.length - b.allowed.length || a.id - b.id);
   const byFewestBins = [...items].sort((a, b) => a.allowed.length - b.allowed.length || b.bytes - a.bytes || a.id - b.id);
-  let best: PackingResult | undefined;
+  let best: BinPackingResult | undefined;
   for (const order of [bySize, byFewestBins])
     for (const prefer of [preferEmptiest, preferFullest]) {
       const packing = packGreedily(order, bins, prefer);
@@ -48,14 +48,14 @@ const preferEmptiest: BinPreference = (a, b) => b - a;
 /** Prefers the bin with the least free space, which keeps room in the other bins for large items. */
 const preferFullest: BinPreference = (a, b) => a - b;
 
-function packGreedily(order: readonly PackingItem[], bins: readonly PackingBin[], prefer: BinPreference): PackingResult {
+function packGreedily(order: readonly BinPackingItem[], bins: readonly PackingBin[], prefer: BinPreference): BinPackingResult {
   const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
   const placed = new Map<number, string>();
-  const unplaced: PackingItem[] = [];
+  const unplaced: BinPackingItem[] = [];
   for (const item of order) {
     const target = item.allowed
       .filter((name) => (freeBytes.get(name) ?? -1) >= item.bytes)
-      .sort((a, b) => prefer(freeBytes.get(a) ?? 0, freeBytes.get(b) ?? 0) || compareNames(a, b))[0];
+      .sort((a, b) => prefer(freeBytes.get(a) ?? 0, freeBytes.get(b) ?? 0) || compareNamesIgnoringCase(a, b))[0];
     if (target === undefined) unplaced.push(item);
     else {
       placed.set(item.id, target);
@@ -65,7 +65,7 @@ function packGreedily(order: readonly PackingItem[], bins: readonly PackingBin[]
   return { placed, unplaced: unplaced.sort((a, b) => b.bytes - a.bytes || a.id - b.id), exhausted: false };
 }
 
-function isClearlyInfeasible(items: readonly PackingItem[], bins: readonly PackingBin[]): boolean {
+function isClearlyInfeasible(items: readonly BinPackingItem[], bins: readonly PackingBin[]): boolean {
   const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
   const total = bins.reduce((sum, bin) => sum + Math.max(0, bin.roomBytes), 0);
   return sumBytes(items) > total || items.some((item) => !item.allowed.some((name) => (freeBytes.get(name) ?? -1) >= item.bytes));
@@ -76,7 +76,7 @@ function isClearlyInfeasible(items: readonly PackingItem[], bins: readonly Packi
  * solutions.
  */
 function searchExhaustively(
-  order: readonly PackingItem[],
+  order: readonly BinPackingItem[],
   bins: readonly PackingBin[],
 ): { readonly placed?: ReadonlyMap<number, string>; readonly exhausted: boolean } {
   const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
@@ -107,10 +107,10 @@ function searchExhaustively(
   return found ? { placed, exhausted: true } : { exhausted: steps <= maxSearchSteps };
 }
 
-function hasSameAllowedBins(a: PackingItem, b: PackingItem): boolean {
+function hasSameAllowedBins(a: BinPackingItem, b: BinPackingItem): boolean {
   return a.allowed.length === b.allowed.length && a.allowed.every((name, index) => name === b.allowed[index]);
 }
 
-function sumBytes(items: readonly PackingItem[]): number {
+function sumBytes(items: readonly BinPackingItem[]): number {
   return items.reduce((sum, item) => sum + item.bytes, 0);
 }

@@ -64,7 +64,7 @@ export function isShutdownMethod(method: EvacuationMethod): boolean {
  * Returns true if a guest with this evacuation method may be moved to make room for other guests. This applies only to non-HA guests that
  * migrate quickly.
  */
-export function canMoveToFreeCapacity(method: EvacuationMethod): boolean {
+export function isMethodUsableForRebalancing(method: EvacuationMethod): boolean {
   return method === 'live-migration' || method === 'restart-migration';
 }
 
@@ -78,7 +78,7 @@ export function isHaManagedGuest(guest: GuestFacts, cluster: ClusterState): bool
 }
 
 /** Returns true if the guest has to be migrated or stopped before its node reboots. */
-export function mustLeaveBeforeReboot(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): boolean {
+export function mustEvacuateGuestBeforeReboot(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): boolean {
   return needsEvacuation(guest) && chooseEvacuationMethod(guest, cluster, config) !== 'leave';
 }
 

@@ -4,7 +4,7 @@ import type { TemporaryChange } from '../run/temporary-change.ts';
 
 export interface PostRunGuestCheck {
   /** The guests that are not on their planned node, or that were running before the run and are stopped now. */
-  readonly elsewhere: readonly DisplacedGuest[];
+  readonly elsewhere: readonly GuestInUnexpectedState[];
   /** VMs that started before QEMU was upgraded. */
   readonly oldQemu: readonly { readonly vmid: number; readonly title: string; readonly on: string }[];
   /** The nodes that are unreachable at the end of the run. */
@@ -15,7 +15,7 @@ export interface PostRunGuestCheck {
   readonly unseen?: string;
 }
 
-export interface DisplacedGuest {
+export interface GuestInUnexpectedState {
   readonly vmid: number;
   readonly title: string;
   /** The guest's current node. It is missing if the guest no longer exists. */
@@ -33,7 +33,7 @@ export interface DisplacedGuest {
  */
 const legacyPlacedByHaReason = 'the HA manager has it there';
 
-function isPlacedByHa({ placedByHa, why }: DisplacedGuest): boolean {
+function isPlacedByHa({ placedByHa, why }: GuestInUnexpectedState): boolean {
   return placedByHa ?? why === legacyPlacedByHaReason;
 }
 
@@ -47,7 +47,7 @@ export function listPostRunGuestProblems(
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
   const displaced = elsewhere.filter((guest) => !reportedVmids.has(guest.vmid) && !isPlacedByHa(guest));
   return [
-    ...displaced.map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`),
+    ...displaced.map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`),
     ...silent.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
     ...unresponsive.map(formatHealthProblem),
     ...(unseen === undefined ? [] : [`some guests could not be checked: ${unseen}`]),
@@ -59,14 +59,14 @@ export function formatUnreachableNode(why: string): string {
 }
 
 /** Lists informational notes about guests after a run: guests that the HA manager placed elsewhere, and VMs that still run the old QEMU. */
-export function listPostRunGuestRemarks({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
-  const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
+export function listPostRunGuestNotices({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
+  const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
   return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }
 
 /** Describes where a guest is and why it is not where or how the plan expected it. */
-export function formatDisplacedGuest({ on, planned, why }: DisplacedGuest): string {
+export function formatUnexpectedGuestState({ on, planned, why }: GuestInUnexpectedState): string {
   if (on === undefined) return `gone: ${why}`;
   return on === planned ? `on ${on}, but ${why}` : `on ${on} and not on ${planned}: ${why}`;
 }

@@ -5,7 +5,7 @@ import { mapQueryResult, type QueryResult } from '../query-result.ts';
 export type GuestKind = 'qemu' | 'lxc';
 
 /** Identifies a guest in journals and reports. */
-export interface NamedGuest {
+export interface GuestIdentity {
   readonly vmid: number;
   readonly kind: GuestKind;
   /** The display name, such as `vm 101 (db)`. */
@@ -238,7 +238,7 @@ export function withPeakMemoryUsage(guests: readonly GuestFacts[], before: Query
 }
 
 /** One row in the output of `proxroll guests`. */
-export interface ListedGuest extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' | 'node'> {
+export interface GuestListRow extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' | 'node'> {
   /** True if the guest is selected by `guests.patch`. */
   readonly named: boolean;
   /** The operating system, such as `Debian GNU/Linux 13 (trixie)`. This and the following fields are missing if unknown. */

@@ -4,7 +4,7 @@
  */
 import { indexStoragesByNode } from './disks.ts';
 import type { GuestFacts, RequiredHostPath } from './guest.ts';
-import type { NodeFacts, NodePathFactsByName } from '../cluster/node.ts';
+import type { NodeFacts, FileInfoByGuestConfigPath } from '../cluster/node.ts';
 import type { ClusterState, StorageFacts } from '../cluster/cluster-state.ts';
 import { isLiveMigration, type EvacuationMethod } from './evacuation-method.ts';
 
@@ -40,7 +40,7 @@ export interface UnavailableHostPath extends RequiredHostPath {
 }
 
 /** Lists the paths that the guest needs and that no other node has. */
-export function findPathsOnNoOtherNode(
+export function findGuestPathsMissingOnOtherNodes(
   guest: GuestFacts,
   cluster: ClusterState,
   method: EvacuationMethod | undefined,
@@ -97,7 +97,7 @@ function isPathOnSharedStorage({ path }: RequiredHostPath, { node }: GuestFacts,
   return findPathStorage(node, path, cluster)?.shared === true;
 }
 
-function findNodeFile(node: NodeFacts | undefined, name: string): NodePathFactsByName[string] | undefined {
+function findNodeFile(node: NodeFacts | undefined, name: string): FileInfoByGuestConfigPath[string] | undefined {
   return node?.host.answered === true ? node.host.facts.files?.[name] : undefined;
 }
 

@@ -47,6 +47,6 @@ export function parseSocketAddress(text: string): { readonly address: string; re
   return { address: isIP(address) === 6 ? normalizeIpv6(address) : address, port: Number(port) };
 }
 
-export function isLoopback(address: string): boolean {
+export function isLoopbackAddress(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }

@@ -25,7 +25,7 @@ export interface NetworkDevice {
 }
 
 /** A client that is connected by cable. `at` is the MAC address of the network device that the client is plugged into. */
-export interface WiredClient {
+export interface WiredNetworkClient {
   readonly mac: string;
   readonly ip?: string;
   readonly at: string;
@@ -34,7 +34,7 @@ export interface WiredClient {
 type DeviceLink = Pick<NetworkDevice, 'mac' | 'uplink'>;
 
 /** Lists the devices between the given device and the gateway, nearest first. */
-export function listUplinkChain(mac: string, devices: readonly DeviceLink[]): readonly string[] {
+export function listUpstreamDevices(mac: string, devices: readonly DeviceLink[]): readonly string[] {
   const chain: string[] = [];
   for (let current = mac; ;) {
     const next = devices.find((device) => device.mac === current)?.uplink;
@@ -46,18 +46,18 @@ export function listUplinkChain(mac: string, devices: readonly DeviceLink[]): re
 
 /** Lists all devices whose path to the gateway goes through the given device. */
 export function listDownstreamDevices(mac: string, devices: readonly DeviceLink[]): readonly string[] {
-  return devices.flatMap((device) => (listUplinkChain(device.mac, devices).includes(mac) ? [device.mac] : []));
+  return devices.flatMap((device) => (listUpstreamDevices(device.mac, devices).includes(mac) ? [device.mac] : []));
 }
 
 /**
  * Sorts devices so that each device comes before its uplink device. The console, which runs the controller, comes last, because it is
  * needed to read the state of all other devices.
  */
-export function sortDownstreamFirst<D extends Pick<NetworkDevice, 'mac' | 'uplink' | 'kind'>>(
+export function sortDevicesDownstreamFirst<D extends Pick<NetworkDevice, 'mac' | 'uplink' | 'kind'>>(
   selected: readonly D[],
   devices: readonly DeviceLink[],
 ): readonly D[] {
-  const rank = ({ mac, kind }: D): number => (kind === 'console' ? -2 : kind === 'gateway' ? -1 : listUplinkChain(mac, devices).length);
+  const rank = ({ mac, kind }: D): number => (kind === 'console' ? -2 : kind === 'gateway' ? -1 : listUpstreamDevices(mac, devices).length);
   return [...selected].sort((a, b) => rank(b) - rank(a));
 }
 
@@ -83,7 +83,7 @@ export function isSameFirmwareVersion(one: string, other: string): boolean {
 }
 
 /** One row in the output of `proxroll devices`. */
-export interface ListedDevice extends Pick<NetworkDevice, 'mac' | 'name' | 'model' | 'kind' | 'version' | 'newer'> {
+export interface NetworkDeviceListRow extends Pick<NetworkDevice, 'mac' | 'name' | 'model' | 'kind' | 'version' | 'newer'> {
   /** The name of the device's controller in the configuration. */
   readonly controller: string;
   /** The device's name in proxroll's configuration. It is missing if the device is not configured. */
@@ -96,7 +96,7 @@ export interface ListedDevice extends Pick<NetworkDevice, 'mac' | 'name' | 'mode
   readonly condition?: string;
 }
 
-export interface UnreachableController {
+export interface UnreachableNetworkController {
   readonly controller: string;
   readonly why: string;
   readonly lift?: string;

@@ -124,7 +124,7 @@ const placeholderValues: Readonly<Record<string, (message: NotificationMessage) 
 /** The names that can be used as `{{placeholders}}` in a webhook's body template. */
 export const webhookPlaceholders: readonly string[] = Object.keys(placeholderValues);
 
-export function findUnknownPlaceholders(template: string): readonly string[] {
+export function findUnknownWebhookPlaceholders(template: string): readonly string[] {
   return [...template.matchAll(placeholderPattern)]
     .map(([, name = '']) => name.trim())
     .filter((name) => !Object.hasOwn(placeholderValues, name));

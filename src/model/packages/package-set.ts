@@ -46,7 +46,7 @@ function listPackageSpecs(set: PackageSet): readonly string[] {
   return [...set.changes.map((change) => `${change.name}=${change.to}`).sort(), ...set.removals.map((name) => `-${name}`).sort()];
 }
 
-export function findDowngrades(set: PackageSet): readonly PackageChange[] {
+export function findPackageDowngrades(set: PackageSet): readonly PackageChange[] {
   return set.changes.filter(({ from, to }) => from !== undefined && compareVersions(to, from) < 0);
 }
 
@@ -106,7 +106,7 @@ const essentialPackages =
  *
  * @param runningKernel - The output of `uname -r`.
  */
-export function findForbiddenRemovals(set: PackageSet, runningKernel: string | undefined): readonly string[] {
+export function findForbiddenPackageRemovals(set: PackageSet, runningKernel: string | undefined): readonly string[] {
   return set.removals.filter(
     (name) => essentialPackages.test(name) || (runningKernel !== undefined && getKernelRelease(name) === runningKernel),
   );
@@ -118,8 +118,12 @@ export function findForbiddenRemovals(set: PackageSet, runningKernel: string | u
  *
  * @param allowed - Package names or patterns with `*`.
  */
-export function findUnexpectedRemovals(set: PackageSet, runningKernel: string | undefined, allowed: readonly string[]): readonly string[] {
-  const forbidden = findForbiddenRemovals(set, runningKernel);
+export function findUnexpectedPackageRemovals(
+  set: PackageSet,
+  runningKernel: string | undefined,
+  allowed: readonly string[],
+): readonly string[] {
+  const forbidden = findForbiddenPackageRemovals(set, runningKernel);
   const patterns = allowed.map(packageGlobToRegExp);
   return set.removals.filter(
     (name) =>

@@ -8,7 +8,14 @@ import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import { formatBytes } from '../text/format.ts';
 import type { MachinePlan, NodePlan, Plan } from './plan.ts';
-import { fastRebootLabels, getShortStepKind, type ExporterRef, type MachineStep, type NetworkDeviceRef, type RebootStep } from './step.ts';
+import {
+  fastRebootLabels,
+  getStepKindWithoutStage,
+  type ExporterRef,
+  type MachineStep,
+  type NetworkDeviceRef,
+  type RebootStep,
+} from './step.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -70,7 +77,7 @@ function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFa
 function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFact[] {
   const { device, exporter } = steps[0] ?? {};
   return [
-    createStepsFact(steps.map(({ kind }) => getShortStepKind(kind))),
+    createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind))),
     ...(device === undefined ? [] : listDeviceFacts(device, gets)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
     ...steps.flatMap(listDependantFacts),
@@ -80,7 +87,7 @@ function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFa
 
 /** Lists the guests that the step shuts down. They are sorted, because the cluster reports its guests in no fixed order. */
 function listDependantFacts({ kind, dependants = [] }: MachineStep): readonly MachineFact[] {
-  if (getShortStepKind(kind) !== 'shut-guests') return [];
+  if (getStepKindWithoutStage(kind) !== 'shut-guests') return [];
   return [...dependants].sort((a, b) => a.vmid - b.vmid).map(({ title }) => ({ data: ['dependant', title], what: `shuts down ${title}` }));
 }
 
@@ -126,7 +133,7 @@ export function computePlanDigest(plan: Plan): string {
   return hashFacts(listPlanFacts(plan));
 }
 
-export interface PlanReference {
+export interface PlanDigestReference {
   readonly digest: string;
   /** The plan that was saved under this digest, unless it has been deleted since. */
   readonly plan?: Plan | undefined;
@@ -136,7 +143,7 @@ export interface PlanReference {
  * Checks whether the reference identifies this plan. Releases up to 0.3.0 computed digests differently, so if the digests differ, the
  * digest of the referenced saved plan is recomputed and compared.
  */
-export function referenceMatchesPlan(reference: PlanReference, plan: Plan): boolean {
+export function referenceMatchesPlan(reference: PlanDigestReference, plan: Plan): boolean {
   const digest = computePlanDigest(plan);
   return reference.digest === digest || (reference.plan !== undefined && computePlanDigest(reference.plan) === digest);
 }

@@ -146,7 +146,7 @@ export interface SkipReason {
   readonly why: string;
   /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
   readonly lift?: string;
-  /** True if the machine is skipped because it needs nothing. Use {@link isUpToDate} to read it. */
+  /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */
   readonly upToDate?: true;
 }
 
@@ -161,6 +161,6 @@ export const certificateNotDueReason = { why: 'valid for long enough', upToDate:
 const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
 
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
-export function isUpToDate({ why, upToDate }: SkipReason): boolean {
+export function isSkippedAsUpToDate({ why, upToDate }: SkipReason): boolean {
   return upToDate ?? legacyUpToDateReasons.includes(why);
 }

@@ -1,5 +1,5 @@
 /** Describes steps in plain words, for the log, the status and reports. */
-import { getShortStepKind } from './step.ts';
+import { getStepKindWithoutStage } from './step.ts';
 
 /** The log text for each kind of step whose reason is shown in parentheses after the text. */
 const activitiesWithReason: Readonly<Record<string, string>> = {
@@ -65,7 +65,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
  */
 export function describeStep(id: string): { readonly machine: string; readonly activity: string; readonly needsReason: boolean } {
   const segments = id.split('/');
-  const kind = getShortStepKind(segments.at(-1) ?? '');
+  const kind = getStepKindWithoutStage(segments.at(-1) ?? '');
   const selfExplanatory = selfExplanatoryActivities[kind];
   return {
     machine: segments.slice(1, -1).join('/'),

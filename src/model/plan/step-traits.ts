@@ -1,7 +1,7 @@
 /** The static properties of each kind of step, such as its timeout, retry limit and typical duration. */
 import type { NodeStepKind } from './step.ts';
 
-export interface StepTraits {
+export interface StepKindProperties {
   /** The keys in the `deadlines` section of the configuration whose values are added up to give the step's timeout. */
   readonly deadlineKeys: readonly ('refresh' | 'fetch' | 'maintenance' | 'drain' | 'guest' | 'upgrade' | 'reboot' | 'rejoin')[];
   /** The key of the `attempts` setting that limits retries of the step. */
@@ -37,7 +37,7 @@ export type StepCategory =
 
 const settingStepTraits = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'settings of the cluster' } as const;
 
-export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
+export const propertiesByStepKind: Readonly<Record<NodeStepKind, StepKindProperties>> = {
   refresh: {
     deadlineKeys: ['refresh'],
     attempts: 'refresh',
@@ -121,6 +121,6 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
 };
 
 /** Returns `undefined` for an unknown kind, because a journal may come from a different release. */
-export function findStepTraits(kind: string): StepTraits | undefined {
-  return Object.hasOwn(traitsByStepKind, kind) ? traitsByStepKind[kind as NodeStepKind] : undefined;
+export function findStepKindProperties(kind: string): StepKindProperties | undefined {
+  return Object.hasOwn(propertiesByStepKind, kind) ? propertiesByStepKind[kind as NodeStepKind] : undefined;
 }

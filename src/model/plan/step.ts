@@ -3,8 +3,8 @@
  * the same id, such as `pve/pve2/reboot`, in the plan, journal, log and report.
  */
 import type { ExporterName } from '../packages/exporter.ts';
-import type { GuestKind, NamedGuest } from '../guests/guest.ts';
-import type { KernelTrial } from '../cluster/node.ts';
+import type { GuestKind, GuestIdentity } from '../guests/guest.ts';
+import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 
 export type StepId = string;
@@ -21,13 +21,13 @@ interface StepWithKind<K extends string> extends StepBase {
   readonly kind: K;
 }
 
-export type RefreshStep = StepWithKind<'refresh'>;
+export type RefreshPackageListsStep = StepWithKind<'refresh'>;
 /** Downloads the packages to be installed. This step runs on all nodes before any node is changed. */
-export interface FetchStep extends StepWithKind<'fetch'> {
+export interface DownloadPackagesStep extends StepWithKind<'fetch'> {
   /** The packages to download, as `name=version`. All pending packages are downloaded if it is missing. */
   readonly chosen?: readonly string[];
 }
-export type MaintenanceOnStep = StepWithKind<'maintenance-on'>;
+export type EnableHaMaintenanceStep = StepWithKind<'maintenance-on'>;
 export interface DrainStep extends StepWithKind<'drain'> {
   /** If true, guests that have to be shut down keep running until the `stop-guests` step. */
   readonly sparesStopped?: true;
@@ -53,26 +53,26 @@ export interface RebootStep extends StepWithKind<'reboot'> {
   /** The kernel that should be running after the reboot. If it is unknown, this field is missing and any kernel is accepted. */
   readonly expectedKernel?: string;
   /** If set, the boot loader starts the expected kernel for this one boot only. */
-  readonly trial?: KernelTrial;
+  readonly trial?: KernelTrialBoot;
   /** The fast reboot method to use. It is missing for a normal reboot. */
   readonly by?: FastRebootMethod;
   /** The faster reboot methods that the configuration allows but that are not used, each with the reason. */
   readonly insteadOf?: readonly { readonly by: FastRebootMethod; readonly why: string }[];
 }
 /** Configures the boot loader to start the new kernel only once, so that a power cycle returns the node to the current kernel. */
-export interface TryKernelStep extends StepWithKind<'try-kernel'> {
-  readonly trial: KernelTrial;
+export interface BootKernelOnceStep extends StepWithKind<'try-kernel'> {
+  readonly trial: KernelTrialBoot;
 }
 /** Makes the new kernel the default once the node is healthy. */
-export type KeepKernelStep = StepWithKind<'keep-kernel'>;
+export type MakeKernelDefaultStep = StepWithKind<'keep-kernel'>;
 /** Waits until the node is as healthy as it was before it was patched. */
-export interface RejoinStep extends StepWithKind<'rejoin'> {
+export interface WaitForNodeRecoveryStep extends StepWithKind<'rejoin'> {
   readonly before: NodeHealthBaseline;
 }
 export type UnsetNooutStep = StepWithKind<'protect-off'>;
-export type MaintenanceOffStep = StepWithKind<'maintenance-off'>;
+export type DisableHaMaintenanceStep = StepWithKind<'maintenance-off'>;
 /** Migrates guests back to the node and starts the guests that were stopped. */
-export interface ReturnGuestsStep extends StepWithKind<'return'> {
+export interface MoveGuestsBackStep extends StepWithKind<'return'> {
   /** The guests to bring back. If it is missing, all guests that left the node or made room for its guests are brought back. */
   readonly vmids?: readonly number[];
 }
@@ -81,17 +81,17 @@ export interface ArmRebootAlertStep extends StepWithKind<'guard-on'> {
   readonly peers: readonly string[];
 }
 export type DisarmRebootAlertStep = StepWithKind<'guard-off'>;
-export interface CleanUpStep extends StepWithKind<'clean-up'> {
+export interface PackageCleanUpStep extends StepWithKind<'clean-up'> {
   readonly what: 'none' | 'kernels' | 'autoclean' | 'autoremove';
   /** The kernel that was running before the node was patched, which is kept as a fallback. It is missing if unknown. */
   readonly kernelBefore?: string;
 }
 /** Stops ProxLB on the node, or disables the HA manager's balancer, for the duration of the run. */
-export interface BalancerOffStep extends StepWithKind<'balancer-off'> {
+export interface DisableBalancerStep extends StepWithKind<'balancer-off'> {
   /** If this is missing, the balancer is ProxLB. */
   readonly balancer?: 'ha-manager';
 }
-export interface BalancerOnStep extends StepWithKind<'balancer-on'> {
+export interface EnableBalancerStep extends StepWithKind<'balancer-on'> {
   readonly balancer?: 'ha-manager';
 }
 
@@ -116,7 +116,7 @@ export interface MachineStep extends StepBase {
   /** True if the machine is the cluster's quorum device. */
   readonly isVoting?: boolean;
   /** The guests whose disks are stored on this machine. They are shut down while the machine is patched. */
-  readonly dependants?: readonly DependentGuest[];
+  readonly dependants?: readonly StorageDependentGuest[];
 }
 
 export interface NetworkDeviceRef {
@@ -143,28 +143,28 @@ export interface ExporterRef {
   readonly flags: Readonly<Record<string, string>>;
 }
 
-export type DependentGuest = NamedGuest;
+export type StorageDependentGuest = GuestIdentity;
 
 export type NodeStep =
-  | RefreshStep
-  | FetchStep
-  | MaintenanceOnStep
+  | RefreshPackageListsStep
+  | DownloadPackagesStep
+  | EnableHaMaintenanceStep
   | DrainStep
   | StopGuestsStep
   | SetNooutStep
   | UpgradeStep
-  | TryKernelStep
+  | BootKernelOnceStep
   | RebootStep
-  | RejoinStep
-  | KeepKernelStep
+  | WaitForNodeRecoveryStep
+  | MakeKernelDefaultStep
   | UnsetNooutStep
-  | MaintenanceOffStep
-  | ReturnGuestsStep
+  | DisableHaMaintenanceStep
+  | MoveGuestsBackStep
   | ArmRebootAlertStep
   | DisarmRebootAlertStep
-  | CleanUpStep
-  | BalancerOffStep
-  | BalancerOnStep;
+  | PackageCleanUpStep
+  | DisableBalancerStep
+  | EnableBalancerStep;
 
 export type Step = NodeStep | MachineStep;
 export type StepKind = Step['kind'];
@@ -194,7 +194,7 @@ export function buildNodeStepId(node: string, kind: NodeStepKind): StepId {
   return `pve/${node}/${kind}`;
 }
 
-export function listFastRebootRefusals({ insteadOf = [] }: Pick<RebootStep, 'insteadOf'>): readonly string[] {
+export function listFastRebootRejectionReasons({ insteadOf = [] }: Pick<RebootStep, 'insteadOf'>): readonly string[] {
   return insteadOf.map(({ by, why }) => `no ${fastRebootLabels[by]}: ${why}`);
 }
 
@@ -212,6 +212,6 @@ export function getStepStageName({ kind }: Pick<MachineStep, 'kind'>): string {
 }
 
 /** Removes the stage prefix, so `guests:restart` becomes `restart`. The kind of a node step is returned unchanged. */
-export function getShortStepKind(kind: string): string {
+export function getStepKindWithoutStage(kind: string): string {
   return kind.slice(kind.indexOf(':') + 1);
 }

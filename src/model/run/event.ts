@@ -3,12 +3,12 @@
  * missing in older journals.
  */
 import type { Finding } from './finding.ts';
-import type { NamedGuest } from '../guests/guest.ts';
+import type { GuestIdentity } from '../guests/guest.ts';
 import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
 import type { GuestHealthBaseline, HealthProblem } from './health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason } from './pause.ts';
-import { isUpToDate, type Plan } from '../plan/plan.ts';
+import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 
 export type RunEvent =
@@ -60,7 +60,7 @@ export type RunEvent =
       readonly before?: NodeHealthBaseline;
       /** The reason why the node is not rebooted although it needs a reboot. */
       readonly left?: string;
-      readonly failed?: FailedMachinePatch;
+      readonly failed?: MachinePatchFailure;
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
@@ -68,7 +68,7 @@ export type RunEvent =
    * This event is written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out
    * whether the step took effect.
    */
-  | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepRecoveryData }
+  | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepCrashRecoveryData }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
       readonly type: 'step.done';
@@ -88,7 +88,7 @@ export type RunEvent =
    */
   | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestHealthBaseline[] }
   /** Written before a guest is migrated, stopped or started. */
-  | (NamedGuest & {
+  | (GuestIdentity & {
       readonly type: 'guest.leaving';
       readonly from: string;
       readonly to: string;
@@ -169,10 +169,10 @@ export interface QuorumVotes {
 }
 
 /** The fields of an event other than `type`. */
-export type EventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent, { type: T }>, 'type'>;
+export type RunEventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent, { type: T }>, 'type'>;
 
 /** Holds the reason why a machine's changes are being undone, and the message to report afterwards. */
-export interface FailedMachinePatch {
+export interface MachinePatchFailure {
   readonly why: string;
   readonly undone: string;
 }
@@ -180,7 +180,7 @@ export interface FailedMachinePatch {
 /**
  * The current node of a guest that the HA manager migrates. The journal has no `guest.leaving` or `guest.arrived` events for such a guest.
  */
-export interface HaManagedGuest extends NamedGuest {
+export interface HaManagedGuest extends GuestIdentity {
   readonly on: string;
 }
 
@@ -220,7 +220,7 @@ export type GuestOperation =
   | 'shutdown'
   | 'start';
 
-export type StepRecoveryData = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+export type StepCrashRecoveryData = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 export interface JournalEntry {
   readonly v: 1;
@@ -237,7 +237,7 @@ export function getBootedKernel({ step, kernel, detail = '' }: Extract<RunEvent,
 }
 
 /** Returns the reason why a guest stays on its current node. */
-export function getGuestStayReason({ stays, what }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
+export function getGuestNotMovedReason({ stays, what }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
   return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(what)?.[1];
 }
 
@@ -246,6 +246,6 @@ export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEve
 }
 
 /** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
-export function listRemainingWork({ upToDate, left }: Pick<EventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
-  return upToDate === true ? [] : left.filter((why) => !isUpToDate({ why }));
+export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
+  return upToDate === true ? [] : left.filter((why) => !isSkippedAsUpToDate({ why }));
 }

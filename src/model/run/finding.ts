@@ -44,6 +44,6 @@ export interface SuggestedFix {
   readonly shutsDown?: true;
 }
 
-export function formatFixes(fixes: readonly SuggestedFix[]): string {
+export function formatSuggestedFixes(fixes: readonly SuggestedFix[]): string {
   return fixes.map(({ how, lines = [] }) => `${how}${lines.length === 0 ? '' : ` (${lines.join('; ')})`}`).join(', or ');
 }

@@ -1,8 +1,8 @@
 /** Types for comparing a machine's health before and after it is patched. The baseline and the problems found are stored in the journal. */
-import type { NamedGuest } from '../guests/guest.ts';
+import type { GuestIdentity } from '../guests/guest.ts';
 
 /** Records which probes succeeded in a guest before the run restarted it. */
-export interface GuestHealthBaseline extends NamedGuest {
+export interface GuestHealthBaseline extends GuestIdentity {
   /**
    * The names of the probes that succeeded. A probe is either the guest agent or an entry of the guest's `checks` setting, as written
    * there.

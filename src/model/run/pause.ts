@@ -53,11 +53,11 @@ export type PauseCode = keyof typeof traitsByPauseCode;
 export const pauseCodes = Object.keys(traitsByPauseCode) as readonly PauseCode[];
 
 /** Returns no traits for an unknown code, because a journal may come from a different release. */
-export function getPauseTraits(code: PauseCode): PauseTraits {
+export function getPauseCodeProperties(code: PauseCode): PauseTraits {
   return Object.hasOwn(traitsByPauseCode, code) ? traitsByPauseCode[code] : {};
 }
 
-export function describeWhatPauseWaitsFor(code: PauseCode): 'you' | 'the next window' {
+export function describePauseWaitCondition(code: PauseCode): 'you' | 'the next window' {
   return code === 'window.closed' ? 'the next window' : 'you';
 }
 

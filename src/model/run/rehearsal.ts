@@ -1,5 +1,5 @@
 /** Types for the results of `proxroll rehearse`, which simulates a run. Times are in milliseconds since the start of the simulation. */
-import type { EventPayload } from './event.ts';
+import type { RunEventPayload } from './event.ts';
 import type { Finding } from './finding.ts';
 import type { Plan } from '../plan/plan.ts';
 
@@ -33,13 +33,13 @@ export interface ClusterSpareCapacity {
   readonly memory?: { readonly node: string; readonly freeBytes: number };
 }
 
-export type RehearsalEnd =
+export type RehearsalOutcome =
   | { readonly kind: 'finished' }
   /** The simulation was stopped early, because the run continued as planned after the injected fault. */
   | { readonly kind: 'goes-on' }
   | { readonly kind: 'nothing-to-do' }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
-  | ({ readonly kind: 'paused' } & Pick<EventPayload<'run.paused'>, 'code' | 'step' | 'what' | 'seen' | 'next'>)
+  | ({ readonly kind: 'paused' } & Pick<RunEventPayload<'run.paused'>, 'code' | 'step' | 'what' | 'seen' | 'next'>)
   /** The simulation ended because the node that runs proxroll is powered off. */
   | { readonly kind: 'away'; readonly node: string }
   /** The run was cancelled, or another run was in progress. This happens only if a scenario file causes it on purpose. */
@@ -47,18 +47,18 @@ export type RehearsalEnd =
   /** These outcomes indicate a bug in proxroll or in the simulator. */
   | { readonly kind: 'stuck' | 'failed'; readonly why: string };
 
-export interface NodeTurnTiming {
+export interface SimulatedNodePatchTiming {
   readonly node: string;
   readonly beganMs: number;
   readonly tookMs: number;
 }
 
 export interface RehearsalResult {
-  readonly end: RehearsalEnd;
+  readonly end: RehearsalOutcome;
   readonly findings: readonly Finding[];
   readonly acts: readonly RehearsalTranscriptLine[];
   readonly margins: readonly ClusterSpareCapacity[];
-  readonly turns: readonly NodeTurnTiming[];
+  readonly turns: readonly SimulatedNodePatchTiming[];
   /** The invariants that were violated. Each of them indicates a bug. */
   readonly broken: readonly string[];
   /** The faults that were never injected, because their trigger did not occur. */
@@ -69,7 +69,7 @@ export interface RehearsalResult {
 }
 
 /** Describes how a simulated run ended after a single fault was injected. */
-export interface FaultOutcome {
+export interface InjectedFaultOutcome {
   /** The fault, written as an argument for the `--fail` option. */
   readonly words: string;
   /** The kind of machine that the fault affects, such as `a node` or `a VM`. `fault` says what happens, such as `never returns`. */
@@ -79,13 +79,13 @@ export interface FaultOutcome {
   /** The node that was being patched when the fault was injected. */
   readonly node: string;
   readonly step: string;
-  readonly end: RehearsalEnd;
+  readonly end: RehearsalOutcome;
   readonly broken: readonly string[];
   readonly guestsDown: readonly string[];
 }
 
-export interface SingleFaultResults {
-  readonly outcomes: readonly FaultOutcome[];
+export interface FaultInjectionResults {
+  readonly outcomes: readonly InjectedFaultOutcome[];
   /**
    * If several machines are similar, faults are simulated on only one of them. These notes name it, as in `pve2 stands for pve3 and pve4`.
    */
@@ -106,7 +106,7 @@ export interface RehearsalReport {
   readonly rehearsed: RehearsalResult;
   /** The differences between the result and what the scenario expects. */
   readonly problems: readonly string[];
-  readonly singleFaults?: SingleFaultResults;
+  readonly singleFaults?: FaultInjectionResults;
   /** The simulated cluster and its faults in the format of a scenario file. It is present only if the user requested it. */
   readonly scenarioText?: string;
 }

@@ -3,7 +3,7 @@
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
-import type { KernelTrial } from '../cluster/node.ts';
+import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
 
 interface NodeChangeBase<K extends string> {
@@ -29,7 +29,7 @@ export type TemporaryChange =
    * A new kernel is being tested with a one-time boot. `before` is the kernel pinned as the boot loader's default, and `bootId` identifies
    * the boot during which it was pinned.
    */
-  | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrial)
+  | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrialBoot)
   /**
    * A systemd timer on `node` sends an alert if the node named in `awaited` does not come back from its reboot. If `told` is set, the
    * timer's file in `/run` may contain the secrets of notification receivers.

@@ -12,7 +12,7 @@ export interface TimeInterval {
  *
  * @param pauses - The pauses in chronological order.
  */
-export function listActiveIntervals(
+export function listUnpausedIntervals(
   fromMs: number,
   toMs: number,
   pauses: readonly TimeInterval[],
@@ -27,13 +27,13 @@ export function listActiveIntervals(
   return from < toMs ? [...intervals, [from, toMs]] : intervals;
 }
 
-export function getActiveDurationMs(fromMs: number, toMs: number, pauses: readonly TimeInterval[]): number {
-  return listActiveIntervals(fromMs, toMs, pauses).reduce((sum, [from, to]) => sum + to - from, 0);
+export function getDurationExcludingPausesMs(fromMs: number, toMs: number, pauses: readonly TimeInterval[]): number {
+  return listUnpausedIntervals(fromMs, toMs, pauses).reduce((sum, [from, to]) => sum + to - from, 0);
 }
 
 /** Returns text such as `19 min 28 s` or `19 min 28 s, not counting 2 pauses of 8 h 1 min`. */
-export function formatActiveDuration(fromMs: number, toMs: number, pauses: readonly TimeInterval[]): string {
-  const ms = getActiveDurationMs(fromMs, toMs, pauses);
+export function formatDurationExcludingPauses(fromMs: number, toMs: number, pauses: readonly TimeInterval[]): string {
+  const ms = getDurationExcludingPausesMs(fromMs, toMs, pauses);
   const pausedMs = toMs - fromMs - ms;
   if (pausedMs < 1000) return formatDuration(ms);
   return `${formatDuration(ms)}, not counting ${pauses.length === 1 ? 'a pause' : `${pauses.length} pauses`} of ${formatDuration(pausedMs)}`;

@@ -105,7 +105,11 @@ export function parseTimeOfDay(text: string): number | undefined {
  *
  * @param timeZone - An IANA zone name, or `local` for this machine's zone.
  */
-export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: number, timeZone: string): MaintenanceWindowStatus {
+export function getMaintenanceWindowStatus(
+  windows: readonly MaintenanceWindow[],
+  nowMs: number,
+  timeZone: string,
+): MaintenanceWindowStatus {
   if (windows.length === 0) return { kind: 'always' };
   const wallClock = createWallClock(timeZone);
   if (!isOpen(windows, wallClock(nowMs)))

@@ -1,7 +1,7 @@
 /** Parses times as users type them. A time without a zone is in the local time zone. */
 import { parseTimeOfDay, parseWeekday } from './maintenance-window.ts';
 
-export type ParsedTime =
+export type TimeParseResult =
   | { readonly ms: number }
   /** `wrong` explains why the text is not a valid time. */
   | { readonly wrong: string };
@@ -11,7 +11,7 @@ export type ParsedTime =
  *
  * @param nowMs - The time from which relative times are counted.
  */
-export function parsePointInTime(text: string, nowMs: number): ParsedTime {
+export function parsePointInTime(text: string, nowMs: number): TimeParseResult {
   const normalized = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
   return (
     parseDateTime(normalized) ??
@@ -21,7 +21,7 @@ export function parsePointInTime(text: string, nowMs: number): ParsedTime {
 }
 
 /** Parses a date with an optional time and zone; a date alone means midnight. Returns `undefined` if the text has a different form. */
-export function parseDateTime(text: string): ParsedTime | undefined {
+export function parseDateTime(text: string): TimeParseResult | undefined {
   const [, date = '', time = '00:00', seconds = '0', zone] =
     /^(\d{4}-\d{1,2}-\d{1,2})(?:(?:t| )(\d{1,2}(?::\d{2})?(?: ?[ap]m)?)(?::(\d{2}(?:\.\d+)?))?(?: ?(z|utc|gmt|[+-]\d{2}(?::?\d{2})?))?)?$/.exec(
       text.trim().toLowerCase(),
@@ -43,7 +43,7 @@ export function parseDateTime(text: string): ParsedTime | undefined {
  * Parses `2h`, `in 3 days`, `1d 12h` or `1h30m`. `3m` is rejected because it could mean months. Days and weeks keep the time of day across
  * daylight saving changes.
  */
-function parseRelativeTime(text: string, nowMs: number): ParsedTime | undefined {
+function parseRelativeTime(text: string, nowMs: number): TimeParseResult | undefined {
   const number = (unit: string) => `(?:(\\d{1,4}) ?(?:${unit}) ?)?`;
   const span = new RegExp(
     `^(?:in )?(?=\\d)${number('w|weeks?')}${number('d|days?')}${number('h|hrs?|hours?')}(?:(\\d{1,4}) ?(?:min|mins|minutes?|(?<=h.*)m))?$`,
@@ -57,7 +57,7 @@ function parseRelativeTime(text: string, nowMs: number): ParsedTime | undefined 
 }
 
 /** Returns the next occurrence of a time such as `tomorrow`, `today 18:00`, `saturday`, `sun 8:00` or `06:00`. */
-function parseNextOccurrence(text: string, nowMs: number): ParsedTime | undefined {
+function parseNextOccurrence(text: string, nowMs: number): TimeParseResult | undefined {
   const [whole, dayWord, time = '00:00'] = /^(?:on )?([a-z]+\.?)?(?:(?:^|,? )(?:at )?(\d{1,2}(?::\d{2})?(?: ?[ap]m)?))?$/.exec(text) ?? [];
   // A bare number is rejected, because it could mean hours, days or a time of day.
   if (whole === undefined || /^\d*$/.test(text)) return undefined;

@@ -11,7 +11,7 @@ import {
   hostInUrlOrErrorPattern,
   isBuiltInLoginName,
   isWellKnownPublicHost,
-  looksLikeHost,
+  looksLikeHostname,
 } from './private-names.ts';
 
 /** The categories of private data. They appear in the placeholders and in the summary of what was removed. */
@@ -156,7 +156,7 @@ function createHostRemover(files: Files, config: Config, placeholders: Placehold
     replace(
       replace(text, hostInUrlOrErrorPattern, () => true),
       domainLikeNamePattern,
-      (name) => named.has(name) || looksLikeHost(name),
+      (name) => named.has(name) || looksLikeHostname(name),
     );
 }
 

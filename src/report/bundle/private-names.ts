@@ -29,7 +29,7 @@ export function isWellKnownPublicHost(name: string): boolean {
 }
 
 /** Returns true if the name ends in a top-level domain and does not look like a file name. The name must be in lower case. */
-export function looksLikeHost(name: string): boolean {
+export function looksLikeHostname(name: string): boolean {
   return topLevelDomain.test(name) && !fileExtension.test(name);
 }
 

@@ -5,16 +5,16 @@
  * estimate.
  */
 import type { Plan } from '../../model/plan/plan.ts';
-import { findStepTraits } from '../../model/plan/step-traits.ts';
-import { isMachineStep, getShortStepKind, type Step } from '../../model/plan/step.ts';
+import { findStepKindProperties } from '../../model/plan/step-traits.ts';
+import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { MachineStatusRow } from '../status/machine-rows.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { isShutdownMethod } from '../../model/guests/evacuation-method.ts';
 import {
   defaultDurationPercentiles,
   getEvacuatedMemoryBytes,
-  getTimedStepKind,
+  getStepDurationCategory,
   buildStepDurationStats,
   type DurationPercentiles,
   type StepDurationStats,
@@ -105,8 +105,8 @@ export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunStat
   });
   const machineDowntimes = (plan.machines ?? []).flatMap(({ node, steps }) =>
     steps.flatMap(({ kind, guest, dependants = [] }, index): readonly EstimatedDowntime[] => {
-      if (getShortStepKind(kind) === 'restart' && guest !== undefined) return [{ title: node, for: 'restart' }];
-      if (getShortStepKind(kind) !== 'shut-guests') return [];
+      if (getStepKindWithoutStage(kind) === 'restart' && guest !== undefined) return [{ title: node, for: 'restart' }];
+      if (getStepKindWithoutStage(kind) !== 'shut-guests') return [];
       return dependants.map(({ title }) => ({ title, for: estimateRange(steps, index + 1, findStepIndex(steps, 'start-guests')) }));
     }),
   );
@@ -116,7 +116,7 @@ export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunStat
 }
 
 function findStepIndex(steps: readonly Step[], word: string): number {
-  return steps.findIndex(({ kind }) => getShortStepKind(kind) === word);
+  return steps.findIndex(({ kind }) => getStepKindWithoutStage(kind) === word);
 }
 
 function estimateRemainingTime(
@@ -132,7 +132,7 @@ function estimateRemainingTime(
     if (stepState?.status === 'done') continue;
     const typical = estimateStep(state, step, stats);
     if (typical === undefined) return undefined;
-    const elapsedMs = stepState?.status === 'in-flight' ? getActiveDurationMs(stepState.startedAtMs, nowMs, state.pauses) : 0;
+    const elapsedMs = stepState?.status === 'in-flight' ? getDurationExcludingPausesMs(stepState.startedAtMs, nowMs, state.pauses) : 0;
     if (elapsedMs > Math.max(2 * typical.p50, typical.p95)) return undefined;
     medianMs += Math.max(0, typical.p50 - elapsedMs);
     variance += (typical.p95 - typical.p50) ** 2;
@@ -141,10 +141,10 @@ function estimateRemainingTime(
 }
 
 function estimateStep(state: Pick<RunState, 'plan'>, step: Step, stats: StepDurationStats): DurationPercentiles | undefined {
-  const usuallyS = isMachineStep(step) ? step.usuallyS : findStepTraits(step.kind)?.usuallyS;
-  if (!stats.isMeasured(getTimedStepKind(step)))
+  const usuallyS = isMachineStep(step) ? step.usuallyS : findStepKindProperties(step.kind)?.usuallyS;
+  if (!stats.isMeasured(getStepDurationCategory(step)))
     return usuallyS === undefined || usuallyS >= longStepS ? undefined : defaultDurationPercentiles(usuallyS);
-  if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.node, getTimedStepKind(step));
+  if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.node, getStepDurationCategory(step));
   const bytes = getEvacuatedMemoryBytes(state, step.node);
   // Draining takes no time if no guest has to leave the node.
   return bytes === 0 ? { p50: 0, p95: 0 } : stats.estimate(step.node, step.kind, bytes);

@@ -1,6 +1,6 @@
 /** Computes the typical duration of each kind of step from earlier runs and from the finished steps of the current run. */
 import { listGuestsLeavingBeforeUpgrade } from '../../model/plan/plan.ts';
-import { findStepTraits } from '../../model/plan/step-traits.ts';
+import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, type FastRebootMethod, type Step, type StepKind } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 
@@ -11,9 +11,9 @@ export interface DurationPercentiles {
 }
 
 /** Soft reboots and quick boots are timed separately from normal reboots, because they skip the firmware and the boot loader. */
-export type TimedStepKind = StepKind | FastRebootMethod;
+export type StepDurationCategory = StepKind | FastRebootMethod;
 
-export function getTimedStepKind(step: Step): TimedStepKind {
+export function getStepDurationCategory(step: Step): StepDurationCategory {
   return getFastRebootMethod(step) ?? step.kind;
 }
 
@@ -23,14 +23,14 @@ export interface StepDurationStats {
    *
    * @param movedBytes - The total memory of the guests that leave the node.
    */
-  readonly estimate: (node: string, kind: TimedStepKind, movedBytes?: number) => DurationPercentiles | undefined;
+  readonly estimate: (node: string, kind: StepDurationCategory, movedBytes?: number) => DurationPercentiles | undefined;
   /** Returns whether this kind of step has been measured at least once. If not, its estimate is only a default value. */
-  readonly isMeasured: (kind: TimedStepKind) => boolean;
+  readonly isMeasured: (kind: StepDurationCategory) => boolean;
 }
 
 interface Sample {
   readonly node: string;
-  readonly kind: TimedStepKind;
+  readonly kind: StepDurationCategory;
   readonly ms: number;
   /** The total memory of the guests that were moved. It matters only for the drain and return steps. */
   readonly bytes: number;
@@ -43,14 +43,14 @@ const minOwnSamples = 3;
 
 /** Builds the statistics from earlier runs and the current one, which may be given in any order. */
 export function buildStepDurationStats(runs: readonly RunState[]): StepDurationStats {
-  const byKind = new Map<TimedStepKind, Sample[]>();
+  const byKind = new Map<StepDurationCategory, Sample[]>();
   for (const sample of runs.flatMap(getSamples)) {
     const same = byKind.get(sample.kind);
     if (same === undefined) byKind.set(sample.kind, [sample]);
     else same.push(sample);
   }
   // A soft reboot or quick boot that was never measured is assumed to take as long as a normal reboot.
-  const getSamplesByKind = (kind: TimedStepKind) =>
+  const getSamplesByKind = (kind: StepDurationCategory) =>
     byKind.get(kind) ?? (kind === 'soft' || kind === 'quick' ? byKind.get('reboot') : undefined) ?? [];
   return {
     isMeasured: (kind) => getSamplesByKind(kind).length > 0,
@@ -60,7 +60,7 @@ export function buildStepDurationStats(runs: readonly RunState[]): StepDurationS
       const relevant = own.length >= minOwnSamples ? own : all;
       if (kind === 'drain' || kind === 'return') return estimateMigrations(relevant, movedBytes);
       if (relevant.length > 0) return computePercentiles(relevant.map(({ ms }) => ms));
-      const usuallyS = findStepTraits(kind)?.usuallyS;
+      const usuallyS = findStepKindProperties(kind)?.usuallyS;
       return usuallyS === undefined ? undefined : defaultDurationPercentiles(usuallyS);
     },
   };
@@ -99,7 +99,7 @@ function getSamples(state: RunState): readonly Sample[] {
       ? [
           {
             node: stepState.step.node,
-            kind: getTimedStepKind(stepState.step),
+            kind: getStepDurationCategory(stepState.step),
             ms: stepState.tookMs,
             bytes: getEvacuatedMemoryBytes(state, stepState.step.node) ?? 0,
           },

@@ -1,7 +1,7 @@
 /** Formats past runs for `proxroll history`: as a list, or as a comparison of two runs. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -24,7 +24,7 @@ export function formatRunHistory(runs: readonly PastRun[]): string {
 
 function formatRunLine(state: RunState): string {
   const { packages, reboots } = countInstalledPackagesAndReboots(state);
-  const took = formatDuration(getActiveDurationMs(state.beganAtMs, state.lastAtMs, state.pauses));
+  const took = formatDuration(getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses));
   const why = state.phase === 'paused' ? ` [${state.paused?.code ?? ''}]` : '';
   const facts = [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].join(', ');
   return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${`${state.phase}${why}`.padEnd(9)}  ${took.padEnd(11)}  ${facts}`;

@@ -3,7 +3,13 @@
  * that a malicious guest name cannot inject them.
  */
 import { capitalizeSentence } from '../terminal/text-layout.ts';
-import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitle, formatChangedSettings } from '../status/results.ts';
+import {
+  chooseNodeOrMachineLabel,
+  formatRunMetadata,
+  listPauseDetails,
+  formatPauseTitle,
+  formatChangedSettings,
+} from '../status/results.ts';
 import type { RunReport } from '../run-report/run-report.ts';
 import {
   buildReportSections,
@@ -14,9 +20,9 @@ import {
   type ReportTable,
 } from '../run-report/sections.ts';
 import { formatBytes, formatDuration } from '../../model/text/format.ts';
-import { renderCollapsible, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
+import { renderCollapsibleHtml, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';
-import { renderTimeline } from './timeline.ts';
+import { renderRunTimelineHtml } from './timeline.ts';
 
 /** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
@@ -38,7 +44,7 @@ export function renderHtmlReport(report: RunReport): string {
       <body>
         ${renderHeader(report)}
         <main>
-          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderTimeline(report, renderReportTable({ ...buildReportStepsTable(report), summary: 'All steps with their times and reasons', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
+          ${renderPauseNote(report)}${buildUrgentReportSections(report).map(renderReportSection)}${renderRunTimelineHtml(report, renderReportTable({ ...buildReportStepsTable(report), summary: 'All steps with their times and reasons', isFolded: true }))}${buildReportSections(report).map(renderReportSection)}
         </main>
         <footer>
           <p>
@@ -64,7 +70,7 @@ function renderHeader(report: RunReport): SafeHtml {
     ...buildReportSections(report).filter(({ id, tables }) => id !== 'packages' || tables.length > 0),
   ];
   const statistics: readonly (readonly [value: string, what: string])[] = [
-    [`${totals.nodesDone} of ${nodes.length}`, `${chooseMachineNoun(nodes)}s done`],
+    [`${totals.nodesDone} of ${nodes.length}`, `${chooseNodeOrMachineLabel(nodes)}s done`],
     [String(totals.packages), totals.security === 0 ? 'packages installed' : `packages installed, ${totals.security} security`],
     [String(totals.reboots), totals.reboots === 1 ? 'reboot' : 'reboots'],
     [lostMs === 0 ? 'none' : formatDuration(lostMs), 'time lost'],
@@ -124,7 +130,7 @@ function renderReportTable({ caption, columns, rows, summary, isFolded, below = 
     columns.map(({ title, kind }) => ({ title, isNumeric: kind === 'figures' })),
     cells,
   );
-  return markup`${summary === undefined ? whole : renderCollapsible(summary, isFolded !== true, whole)}${below === '' ? emptyHtml : markup`<p class="soft">${below}</p> `}`;
+  return markup`${summary === undefined ? whole : renderCollapsibleHtml(summary, isFolded !== true, whole)}${below === '' ? emptyHtml : markup`<p class="soft">${below}</p> `}`;
 }
 
 function renderCell(cell: ReportCell, isLong: boolean): SafeHtml | string {

@@ -66,7 +66,7 @@ export function renderHtmlSection(id: string, title: string, ...content: readonl
 }
 
 /** Renders a `<details>` element. The print stylesheet always expands it. */
-export function renderCollapsible(summary: string, open: boolean, content: SafeHtml): SafeHtml {
+export function renderCollapsibleHtml(summary: string, open: boolean, content: SafeHtml): SafeHtml {
   return markup`<details${open ? markup` open` : emptyHtml}><summary>${summary}</summary>
 ${content}</details>\n`;
 }

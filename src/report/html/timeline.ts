@@ -4,8 +4,8 @@ import { formatStepName } from '../status/results.ts';
 import type { RunReport } from '../run-report/run-report.ts';
 import type { PauseTimeSpan, StepTimeSpan } from '../run-report/time-spans.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import { listActiveIntervals } from '../../model/time/active-duration.ts';
-import { findStepTraits, type StepCategory } from '../../model/plan/step-traits.ts';
+import { listUnpausedIntervals } from '../../model/time/active-duration.ts';
+import { findStepKindProperties, type StepCategory } from '../../model/plan/step-traits.ts';
 import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
 
 /** Related kinds of steps share a colour, so that the timeline needs only a few colours and stays easy to read. */
@@ -19,7 +19,7 @@ const colourClasses: readonly [name: string, what: string, work: readonly StepCa
 ];
 
 function getColourClass(kind: string): string {
-  const work = findStepTraits(kind)?.work;
+  const work = findStepKindProperties(kind)?.work;
   return colourClasses.find(([, , works]) => work !== undefined && works.includes(work))?.[0] ?? 'settings';
 }
 
@@ -28,7 +28,7 @@ function getColourClass(kind: string): string {
  *
  * @param stepsTable - The table of all steps, which is shown below the lanes.
  */
-export function renderTimeline(report: RunReport, stepsTable: SafeHtml): SafeHtml {
+export function renderRunTimelineHtml(report: RunReport, stepsTable: SafeHtml): SafeHtml {
   const { nodes, shared } = report;
   const bar = (what: string, pieces: readonly SafeHtml[]) => markup`<div class="bar" role="img" aria-label="${what}">${pieces}</div>\n`;
   const renderSegment = (colourClass: string, fromMs: number, toMs: number, text: string) =>
@@ -38,7 +38,7 @@ export function renderTimeline(report: RunReport, stepsTable: SafeHtml): SafeHtm
     bar(
       `${name}: ${spans.length === 0 ? 'nothing yet' : spans.map((span) => describeSpan(span, report)).join(', ')}`,
       spans.flatMap((span) =>
-        listActiveIntervals(span.startedAtMs, span.endedAtMs ?? span.leftAtMs ?? report.lastAtMs, report.pauses).map(([fromMs, toMs]) =>
+        listUnpausedIntervals(span.startedAtMs, span.endedAtMs ?? span.leftAtMs ?? report.lastAtMs, report.pauses).map(([fromMs, toMs]) =>
           renderSegment(getColourClass(span.kind), fromMs, toMs, describeSpan(span, report)),
         ),
       ),

@@ -4,7 +4,7 @@ import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding, type FindingSeverity } from '../../model/run/finding.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatGroupedByHeading } from '../terminal/table.ts';
-import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
+import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 
 export interface TextOutputOptions {
   readonly width: number;
@@ -65,7 +65,7 @@ export function sortFindingsBySeverity(findings: readonly Finding[]): readonly F
   return severityOrder.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
 }
 
-function formatVerdict(findings: readonly Finding[], readySummary: string, colourize: Colourize): string {
+function formatVerdict(findings: readonly Finding[], readySummary: string, colourize: TextColourizer): string {
   const blocking = findings.filter(isBlockingFinding).length;
   const warnings = findings.filter((finding) => finding.severity === 'warning').length;
   const warningCount = warnings === 0 ? '' : `, ${pluralize(warnings, 'warning')}`;
@@ -78,7 +78,7 @@ export function formatFindingTitle({ check, subject, what }: Finding): string {
   return `${subject === 'cluster' || what.includes(subject) ? '' : `${subject}: `}${what} [${check}]`;
 }
 
-function formatFinding(finding: Finding, similar: readonly Finding[], options: TextOutputOptions, colourize: Colourize): string {
+function formatFinding(finding: Finding, similar: readonly Finding[], options: TextOutputOptions, colourize: TextColourizer): string {
   const { severity, seen } = finding;
   const { width } = options;
   const indent = ' '.repeat(labelWidth + 2);

@@ -6,14 +6,14 @@ import { defaultConfigFile } from '../../config/source.ts';
 import { suggestValidEntryName } from '../../config/sections/value-schemas.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { escapeControlCharacters } from '../../model/text/untrusted-text.ts';
-import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
-import type { ListedDevice, UnreachableController } from '../../model/network/network-device.ts';
+import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
+import type { NetworkDeviceListRow, UnreachableNetworkController } from '../../model/network/network-device.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from './findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 
-export function formatGuestUpdateTable(guests: readonly ListedGuest[], options: TextOutputOptions): string {
+export function formatGuestUpdateTable(guests: readonly GuestListRow[], options: TextOutputOptions): string {
   if (guests.length === 0) return 'No matching guests.\n';
   const { width } = options;
   const columns = ['guest', 'node', 'system', 'pending', 'patched', 'last patched'].map((title) => ({ title }));
@@ -53,19 +53,19 @@ function formatReasonWithFix(why: string, lift = ''): string {
   return `${why}${lift === '' ? '' : `; next: ${lift}`}`;
 }
 
-function formatPendingUpdates({ pending, security = 0, restartDue }: ListedGuest): string {
+function formatPendingUpdates({ pending, security = 0, restartDue }: GuestListRow): string {
   if (pending === undefined) return '-';
   return [`${pending}${security === 0 ? '' : `, ${security} security`}`, ...(restartDue === true ? ['restart due'] : [])].join(', ');
 }
 
 /** Quotes the guest's name if YAML would read it as something other than a string, such as `no`. */
-function formatGuestConfigLine({ vmid, name }: ListedGuest): string {
+function formatGuestConfigLine({ vmid, name }: GuestListRow): string {
   return `    ${vmid}: ${/^[a-z][a-z0-9.-]*$/i.test(name) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(name) ? name : escapeControlCharacters(JSON.stringify(name))}`;
 }
 
 export function formatDeviceUpdateTable(
-  devices: readonly ListedDevice[],
-  silent: readonly UnreachableController[],
+  devices: readonly NetworkDeviceListRow[],
+  silent: readonly UnreachableNetworkController[],
   options: TextOutputOptions,
 ): string {
   const { width } = options;

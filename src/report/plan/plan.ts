@@ -7,14 +7,14 @@ import type { PackageChangeWithChangelog } from '../../model/plan/package-change
 import type { PlanDifference } from '../../model/plan/plan-facts.ts';
 import {
   isEmptyPlan,
-  isUpToDate,
+  isSkippedAsUpToDate,
   type GuestEvacuation,
   type MachinePlan,
   type Plan,
   type MigrationPlanSummary,
   type NodePlan,
 } from '../../model/plan/plan.ts';
-import { listFastRebootRefusals, fastRebootLabels, getShortStepKind } from '../../model/plan/step.ts';
+import { listFastRebootRejectionReasons, fastRebootLabels, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
@@ -35,7 +35,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const colourize = createColourizer(colour);
   const stats = buildStepDurationStats(earlierRuns);
   const { tracks, machines = [] } = plan;
-  const skipped = plan.left.filter((skipped) => !isUpToDate(skipped));
+  const skipped = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const names = [...[...tracks, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);
@@ -92,7 +92,7 @@ export function describeNodePlan(
 
 export function describeMachinePlan({ node, steps, gets, note }: MachinePlan): MachinePlanDescription {
   const stopped = steps
-    .flatMap(({ kind, dependants = [] }) => (getShortStepKind(kind) === 'shut-guests' ? dependants : []))
+    .flatMap(({ kind, dependants = [] }) => (getStepKindWithoutStage(kind) === 'shut-guests' ? dependants : []))
     .map(({ title }) => title);
   return {
     node,
@@ -127,7 +127,7 @@ function listNodeFacts(nodePlan: NodePlan, previous: NodePlan | undefined, stats
 /** Describes the reboot method, if the configuration allows something faster than a normal reboot. */
 function describeRebootMethod({ node, steps }: NodePlan, stats: StepDurationStats): readonly string[] {
   const reboot = steps.find((step) => step.kind === 'reboot');
-  if (reboot?.by === undefined) return listFastRebootRefusals(reboot ?? {});
+  if (reboot?.by === undefined) return listFastRebootRejectionReasons(reboot ?? {});
   const boot = stats.isMeasured('reboot') ? stats.estimate(node, 'reboot') : undefined;
   return [`as a ${fastRebootLabels[reboot.by]}${boot === undefined ? '' : ` (a normal reboot takes ${formatDuration(boot.p50)})`}`];
 }

@@ -8,9 +8,9 @@ import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, Re
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
-import { formatSingleFaultResults, type RehearsalTextOptions } from './single-faults.ts';
+import { formatFaultInjectionResults, type RehearsalTextOptions } from './single-faults.ts';
 import { formatTable } from '../terminal/table.ts';
-import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
+import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
 /** Formats the output of `proxroll rehearse`. The outcome comes last, where it stays visible in a terminal. */
@@ -21,7 +21,7 @@ export function formatRehearsalReport(report: RehearsalReport, options: Rehearsa
     ...formatHeader(report, options.width, colourize),
     ...formatLog(rehearsed.acts, colourize),
     ...formatTurnTable(rehearsed, options.width),
-    ...(singleFaults === undefined ? [] : ['', ...formatSingleFaultResults(singleFaults, options).trimEnd().split('\n')]),
+    ...(singleFaults === undefined ? [] : ['', ...formatFaultInjectionResults(singleFaults, options).trimEnd().split('\n')]),
     '',
     ...formatConclusion(report, options, colourize),
     '',
@@ -31,7 +31,7 @@ export function formatRehearsalReport(report: RehearsalReport, options: Rehearsa
 function formatHeader(
   { cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport,
   width: number,
-  colourize: Colourize,
+  colourize: TextColourizer,
 ): readonly string[] {
   const what =
     takenAtMs === undefined
@@ -57,7 +57,7 @@ const levelColours: Readonly<Record<RehearsalTranscriptLine['level'], TerminalCo
   err: 'red',
 };
 
-function formatLog(acts: readonly RehearsalTranscriptLine[], colourize: Colourize): readonly string[] {
+function formatLog(acts: readonly RehearsalTranscriptLine[], colourize: TextColourizer): readonly string[] {
   const subject = Math.max(8, ...acts.map((act) => getDisplayWidth(act.subject)));
   return acts.flatMap((act) => {
     const line = `T+${formatElapsed(act.atMs)}  ${padToWidth(act.subject, subject)}  `;
@@ -104,7 +104,11 @@ function formatTurnTable({ turns, margins }: RehearsalResult, width: number): re
   ];
 }
 
-function formatConclusion({ rehearsed, problems }: RehearsalReport, options: TextOutputOptions, colourize: Colourize): readonly string[] {
+function formatConclusion(
+  { rehearsed, problems }: RehearsalReport,
+  options: TextOutputOptions,
+  colourize: TextColourizer,
+): readonly string[] {
   const { width } = options;
   return [
     ...formatOutcome(rehearsed, options, colourize),
@@ -136,7 +140,7 @@ export function summarizeRehearsalOutcome({ rehearsed }: Pick<RehearsalReport, '
   ];
 }
 
-function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOptions, colourize: Colourize): readonly string[] {
+function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOptions, colourize: TextColourizer): readonly string[] {
   const { width } = options;
   const after = formatDuration(tookMs);
   const inRed = (text: string) => wrapWithIndent('', colourize('red', text), width);

@@ -3,14 +3,14 @@
  * lost and what to do next.
  */
 import { pluralize } from '../../model/text/format.ts';
-import type { FaultOutcome, SingleFaultResults } from '../../model/run/rehearsal.ts';
+import type { InjectedFaultOutcome, FaultInjectionResults } from '../../model/run/rehearsal.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
-import { createColourizer, type Colourize } from '../terminal/terminal.ts';
+import { createColourizer, type TextColourizer } from '../terminal/terminal.ts';
 
 /** One row combines the faults that occur at the same steps and have the same outcome. */
-export interface FaultTableRow {
+export interface FaultInjectionTableRow {
   readonly who: string;
   readonly faults: readonly string[];
   /** The steps at which the faults occur, in the order in which they run. */
@@ -28,8 +28,8 @@ export interface RehearsalTextOptions extends TextOutputOptions {
 }
 
 /** Formats the table of faults and its summary. The text ends with a newline. */
-export function formatSingleFaultResults(
-  { outcomes, sampled, unreached }: SingleFaultResults,
+export function formatFaultInjectionResults(
+  { outcomes, sampled, unreached }: FaultInjectionResults,
   { width, colour, scenario }: RehearsalTextOptions,
 ): string {
   const colourize = createColourizer(colour);
@@ -67,7 +67,7 @@ export function formatSingleFaultResults(
   ].join('\n');
 }
 
-function formatLosses(outcomes: readonly FaultOutcome[], width: number, colourize: Colourize): readonly string[] {
+function formatLosses(outcomes: readonly InjectedFaultOutcome[], width: number, colourize: TextColourizer): readonly string[] {
   const broken = outcomes.filter((outcome) => outcome.broken.length > 0);
   const stuck = outcomes.filter((outcome) => outcome.end.kind === 'stuck');
   const down = outcomes.filter((outcome) => outcome.guestsDown.length > 0);
@@ -100,7 +100,7 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, colouriz
 }
 
 /** Merges the same fault on different nodes or guests into one row. */
-function buildFaultRows(outcomes: readonly FaultOutcome[]): readonly FaultTableRow[] {
+function buildFaultRows(outcomes: readonly InjectedFaultOutcome[]): readonly FaultInjectionTableRow[] {
   const bySteps = mergeRows(
     outcomes.map(toFaultRow),
     (row) => [row.who, ...row.faults, row.run, row.next],
@@ -115,11 +115,11 @@ function buildFaultRows(outcomes: readonly FaultOutcome[]): readonly FaultTableR
 
 /** Merges rows that have the same key, and keeps the order in which the keys first appear. */
 function mergeRows(
-  rows: readonly FaultTableRow[],
-  getKey: (row: FaultTableRow) => readonly string[],
-  join: (first: FaultTableRow, other: FaultTableRow) => FaultTableRow,
-): readonly FaultTableRow[] {
-  const byKey = new Map<string, FaultTableRow>();
+  rows: readonly FaultInjectionTableRow[],
+  getKey: (row: FaultInjectionTableRow) => readonly string[],
+  join: (first: FaultInjectionTableRow, other: FaultInjectionTableRow) => FaultInjectionTableRow,
+): readonly FaultInjectionTableRow[] {
+  const byKey = new Map<string, FaultInjectionTableRow>();
   for (const row of rows) {
     const key = [...getKey(row), row.lost].join('\n');
     const before = byKey.get(key);
@@ -128,7 +128,7 @@ function mergeRows(
   return [...byKey.values()];
 }
 
-function toFaultRow(outcome: FaultOutcome): FaultTableRow {
+function toFaultRow(outcome: InjectedFaultOutcome): FaultInjectionTableRow {
   const { who, fault, step, words, broken, guestsDown } = outcome;
   const [run, next] = describeOutcome(outcome);
   return {
@@ -143,7 +143,7 @@ function toFaultRow(outcome: FaultOutcome): FaultTableRow {
 }
 
 /** Returns how the run reacts to the fault, and what the administrator should do next. */
-function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: string] {
+function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, next: string] {
   const { end, step } = outcome;
   switch (end.kind) {
     case 'finished':
@@ -172,7 +172,7 @@ function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: st
 }
 
 /** Replaces the names of nodes and guests with placeholders, so that the same advice for different machines can be merged. */
-function generalizeAdvice(next: string, { node, struck }: FaultOutcome): string {
+function generalizeAdvice(next: string, { node, struck }: InjectedFaultOutcome): string {
   const replaceName = (text: string, name: string, word: string): string =>
     text.replaceAll(new RegExp(`\\b${name.replaceAll(/[^\w-]/g, '\\$&')}\\b`, 'g'), word);
   const text = next.replaceAll(/\b(vm|ct) \d+( \([^)]*\))?/g, 'the guest').replaceAll(/\bby_vmid\.\d+/g, 'by_vmid.VMID');

@@ -1,6 +1,6 @@
 /** Computes how long each guest was down because of a run. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
-import { isMachineStep, buildNodeStepId, getShortStepKind } from '../../model/plan/step.ts';
+import { isMachineStep, buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 
 interface GuestDowntime {
@@ -75,7 +75,8 @@ function listNodeRebootOutages(state: RunState): readonly Outage[] {
 function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
   return [...steps.values()].flatMap((known) => {
     const { step } = known;
-    if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getShortStepKind(step.kind) !== 'restart') return [];
+    if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'restart')
+      return [];
     return [{ vmid: step.guest.vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs] }];
   });
 }

@@ -9,7 +9,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import { isSecurityUpdate, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
 import type { SkippedMachine, NodePlan } from '../../model/plan/plan.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { getFastRebootMethod, type FastRebootMethod } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.ts';
 import type { RecordedPause, RunState } from '../../engine/journal/run-state.ts';
@@ -20,14 +20,14 @@ import { listTemporaryChangeRecords, type TemporaryChangeRecord } from '../statu
 import { buildMachineStatusRows, type MachineStatusRow } from '../status/machine-rows.ts';
 import {
   countInstalledPackagesAndReboots,
-  listGuestsDown,
+  listGuestsStoppedByRun,
   formatRunHeadline,
   formatRunOutcome,
   getMachineResult,
   type MachineResult,
 } from '../status/results.ts';
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
-import { computeTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
+import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -153,9 +153,9 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     ...omitUndefined({ by: state.by, settings: state.settings }),
     beganAtMs: state.beganAtMs,
     lastAtMs: state.lastAtMs,
-    workedMs: getActiveDurationMs(state.beganAtMs, state.lastAtMs, state.pauses),
+    workedMs: getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses),
     ...omitUndefined({ paused: state.phase === 'paused' ? state.paused : undefined }),
-    down: listGuestsDown(state),
+    down: listGuestsStoppedByRun(state),
     totals: {
       nodesDone: nodes.filter((node) => node.status === 'done').length,
       ...countInstalledPackagesAndReboots(state),
@@ -176,7 +176,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     findings: state.findings,
     warnings: state.warnings,
     loans: changes,
-    shares: computeTimeBreakdown(state, spans),
+    shares: computeRunTimeBreakdown(state, spans),
     lost: findRunDelays(state, spans, guests, earlierRuns),
     learnedFrom: earlierRuns.length,
   };

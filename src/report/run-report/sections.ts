@@ -1,14 +1,14 @@
 /** Builds the sections of a run report as tables, which both the text and the HTML renderer use. */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
-import { compareNames } from '../../model/text/compare-names.ts';
-import { formatDisplacedGuest, formatOldQemuNotice, formatUnreachableNode } from '../../model/guests/final-guest-state.ts';
-import { isUpToDate } from '../../model/plan/plan.ts';
+import { compareNamesIgnoringCase } from '../../model/text/compare-names.ts';
+import { formatUnexpectedGuestState, formatOldQemuNotice, formatUnreachableNode } from '../../model/guests/final-guest-state.ts';
+import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { fastRebootLabels } from '../../model/plan/step.ts';
 import { formatRoundedMinutes, formatTimeOfDay } from '../terminal/time-format.ts';
 import { groupSimilarFindings, sortFindingsBySeverity } from '../plan/findings.ts';
 import { formatGuestInterruption, formatGuestHistoryEntry, formatGuestLocation } from './guest-history.ts';
 import { capitalizeSentence } from '../terminal/text-layout.ts';
-import { chooseMachineNoun, formatUpToDateMachines, formatStepName } from '../status/results.ts';
+import { chooseNodeOrMachineLabel, formatUpToDateMachines, formatStepName } from '../status/results.ts';
 import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
@@ -45,18 +45,18 @@ export interface ReportSection {
   readonly empty?: string;
 }
 
-export interface UnfinishedWork {
+export interface UnfinishedPatchWorkItem {
   readonly subject: string;
   readonly why: string;
 }
 
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
-export function listUnfinishedWork({ nodes, left }: RunReport): readonly UnfinishedWork[] {
+export function listUnfinishedWorkInReport({ nodes, left }: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
     ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
       (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
     ),
-    ...left.filter((skipped) => !isUpToDate(skipped)),
+    ...left.filter((skipped) => !isSkippedAsUpToDate(skipped)),
   ];
 }
 
@@ -68,13 +68,13 @@ function omitIfEmpty(table: ReportTable): readonly ReportTable[] {
 export function buildUrgentReportSections(report: RunReport): readonly ReportSection[] {
   const { elsewhere = [], oldQemu = [], silent = [], unresponsive = [], unseen } = report.after ?? {};
   const guests = [
-    ...elsewhere.map((guest) => ({ subject: guest.title, why: formatDisplacedGuest(guest) })),
+    ...elsewhere.map((guest) => ({ subject: guest.title, why: formatUnexpectedGuestState(guest) })),
     ...oldQemu.map((guest) => ({ subject: guest.title, why: formatOldQemuNotice(guest) })),
     ...silent.map(({ node, why }) => ({ subject: node, why: formatUnreachableNode(why) })),
     ...unresponsive.map(({ subject, problem }) => ({ subject, why: problem })),
     ...(unseen === undefined ? [] : [{ subject: 'not checked', why: unseen }]),
   ];
-  const section = (id: string, title: string, caption: string, rows: readonly UnfinishedWork[]): ReportSection => ({
+  const section = (id: string, title: string, caption: string, rows: readonly UnfinishedPatchWorkItem[]): ReportSection => ({
     id,
     title,
     tables: omitIfEmpty({
@@ -84,7 +84,7 @@ export function buildUrgentReportSections(report: RunReport): readonly ReportSec
     }),
   });
   return [
-    section('undone', 'Not done', 'What was not done, and why', listUnfinishedWork(report)),
+    section('undone', 'Not done', 'What was not done, and why', listUnfinishedWorkInReport(report)),
     section('guests-after', 'Guests that need attention', 'Guests that need attention, and why', guests),
   ];
 }
@@ -118,7 +118,7 @@ function buildNodesSection(report: RunReport): ReportSection {
     ...(hasEstimates ? [`The expected times are based on ${pluralize(learnedFrom, 'earlier run')}.`] : []),
   ].join(' ');
   const columns = [
-    { title: capitalizeSentence(chooseMachineNoun(nodes)) },
+    { title: capitalizeSentence(chooseNodeOrMachineLabel(nodes)) },
     { title: 'Result' },
     { title: 'Planned', kind: 'long' },
     { title: 'What happened', kind: 'long' },
@@ -177,7 +177,9 @@ function buildPackagesTable(group: Group): ReportTable {
     summary: `${names}: ${pluralize(packages.length, 'package')} ${packagesAre}${security === 0 ? '' : `, ${security} of them security`}`,
     isFolded: packagesAre !== 'installed' || packages.length > maxUnfoldedRows,
     columns: [{ title: 'Package' }, { title: 'Version' }, { title: 'From' }],
-    rows: [...packages].sort((a, b) => Number(b.security) - Number(a.security) || compareNames(a.name, b.name)).map(buildPackageRow),
+    rows: [...packages]
+      .sort((a, b) => Number(b.security) - Number(a.security) || compareNamesIgnoringCase(a.name, b.name))
+      .map(buildPackageRow),
     below: [
       ...(removed.length === 0 ? [] : [`Removed: ${removed.join(', ')}.`]),
       ...(keptBack.length === 0 ? [] : [`Kept back by apt: ${keptBack.join(', ')}.`]),
@@ -208,7 +210,7 @@ function buildRebootsSection({ nodes }: RunReport): ReportSection {
     ];
   });
   const columns = [
-    { title: capitalizeSentence(chooseMachineNoun(nodes)) },
+    { title: capitalizeSentence(chooseNodeOrMachineLabel(nodes)) },
     { title: 'Why', kind: 'long' },
     { title: 'Kernel' },
     { title: 'At' },

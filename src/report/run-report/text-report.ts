@@ -3,7 +3,7 @@ import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import {
-  formatDoneMachineCounts,
+  formatCompletedMachineCounts,
   formatPauseDetails,
   formatRunMetadata,
   formatPauseTitle,
@@ -52,7 +52,7 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
 function formatTotals({ totals, nodes }: RunReport): string {
   const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, loansOut } = totals;
   return [
-    formatDoneMachineCounts(nodes),
+    formatCompletedMachineCounts(nodes),
     ...(packages === 0 ? [] : [`${pluralize(packages, 'package')} installed${security === 0 ? '' : `, ${security} of them security`}`]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(guestsMoved + guestsInterrupted === 0 ? [] : [`${pluralize(guestsMoved, 'guest')} moved, ${guestsInterrupted} interrupted`]),

@@ -1,7 +1,7 @@
 /** Breaks down the duration of a run by activity, and finds the delays in it. */
 import { formatDuration } from '../../model/text/format.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
-import { findStepTraits } from '../../model/plan/step-traits.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
+import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { isMachineStep, type StepKind } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { GuestHistory } from './guest-history.ts';
@@ -29,7 +29,7 @@ const interruptedLabel = 'proxroll was not running';
 const checkingLabel = 'checking the cluster';
 
 /** Returns the time spent on each activity, longest first. The times add up to the duration of the run. */
-export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly RunActivityDuration[] {
+export function computeRunTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly RunActivityDuration[] {
   const endMs = state.lastAtMs;
   const bounds = [
     state.beganAtMs,
@@ -58,7 +58,9 @@ function getSpanEndMs({ endedAtMs, leftAtMs }: TimeSpan, endMs: number): number 
 }
 
 function getActivityLabel(step: StepTimeSpan | undefined): string {
-  return step === undefined || step.untouched === true ? checkingLabel : (findStepTraits(step.kind)?.work ?? formatStepName(step.kind));
+  return step === undefined || step.untouched === true
+    ? checkingLabel
+    : (findStepKindProperties(step.kind)?.work ?? formatStepName(step.kind));
 }
 
 /** Formats a share as `65 %`. A share that would round to zero is shown as `<1 %`. */
@@ -114,7 +116,7 @@ function findRetryDelay({ id, startedAtMs, retries }: StepTimeSpan, pauses: RunT
           what: `${id} had to be retried`,
           description: `${formatStepTitle(id)} had to be retried`,
           why: last.detail,
-          ms: getActiveDurationMs(startedAtMs, last.atMs, pauses),
+          ms: getDurationExcludingPausesMs(startedAtMs, last.atMs, pauses),
         },
       ];
 }

@@ -1,8 +1,8 @@
 /** Reconstructs from a run's journal when each step, pause and interruption began and ended. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
-import { getPauseTraits, type PauseCode } from '../../model/run/pause.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import type { StepId } from '../../model/plan/step.ts';
 
 /** Describes one execution of a step. A step that is executed again gets a second span. */
@@ -108,7 +108,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         // An attempt to resume can fail before it is written to the journal. The previous pause then has no end yet, so it is ended here.
         endPause(at);
         pauses.push({ startedAtMs: at, code: event.code, what: event.what, ...omitUndefined({ step: event.step }) });
-        if (event.step !== undefined && getPauseTraits(event.code).gate === true)
+        if (event.step !== undefined && getPauseCodeProperties(event.code).gate === true)
           updateLatestSpan(steps, event.step, (span) => (isOpen(span) ? { ...span, untouched: true } : span));
         break;
       }
@@ -135,7 +135,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
   }
   const endMs = entries.at(-1)?.at ?? 0;
   const tookMs = ({ startedAtMs, endedAtMs, leftAtMs }: OpenSpan) =>
-    getActiveDurationMs(
+    getDurationExcludingPausesMs(
       startedAtMs,
       endedAtMs ?? leftAtMs ?? endMs,
       pauses.filter((pause) => pause.startedAtMs >= startedAtMs),

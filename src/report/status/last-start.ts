@@ -13,7 +13,7 @@ export interface LastStartAttempt {
   readonly findings: readonly Finding[];
 }
 
-export function formatLastStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
+export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
   const when = formatDateTime(atMs);
   const headline = {
     waiting: `The timer fired on ${when} and is waiting for these problems to clear (to stop waiting: proxroll cancel):`,
@@ -29,7 +29,7 @@ export function formatLastStartAttempt({ state, trigger, atMs, findings }: LastS
   return [...wrapText(headline, width), ...lines].join('\n');
 }
 
-export function formatTimerWaitingForBlockers(findings: readonly Finding[], remainingMs: number): string {
+export function formatScheduledRunWaitMessage(findings: readonly Finding[], remainingMs: number): string {
   const limit = formatDuration(Math.ceil(remainingMs / 60_000) * 60_000);
   return `waiting up to ${limit} for the following to clear before starting: ${findings.map(({ what }) => what).join('; ')}`;
 }

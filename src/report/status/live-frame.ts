@@ -2,16 +2,16 @@
 import { pluralize } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getTemporaryChangeLabel } from '../../model/run/temporary-change.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import { formatElapsedAsStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
 import { estimateMachineEndTimes } from '../estimates/estimates.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { truncateToWidth, wrapText } from '../terminal/text-layout.ts';
-import { formatExpectedEnd, computeRunProgress, formatRunProgress, formatCurrentActivity } from './progress.ts';
-import { chooseMachineNoun, getMachineResult, formatStepName } from './results.ts';
+import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
+import { chooseNodeOrMachineLabel, getMachineResult, formatStepName } from './results.ts';
 import { getRunStatusColour } from './status.ts';
-import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
+import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
 export interface LiveViewScreenSize {
@@ -83,16 +83,16 @@ function formatOverview(
   earlierRuns: readonly RunState[],
 ): readonly string[] {
   if (state.phase === 'finished' || state.phase === 'abandoned') return [];
-  const activity = formatCurrentActivity(state, nowMs);
+  const activity = formatCurrentRunActivity(state, nowMs);
   if (rows.length === 0) return [activity];
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
-  return [activity, formatRunProgress(progress), ...(state.phase === 'running' ? [formatExpectedEnd(progress)] : [])];
+  return [activity, formatRunProgress(progress), ...(state.phase === 'running' ? [formatEstimatedRunEndTime(progress)] : [])];
 }
 
-function formatHeader(state: RunState, nowMs: number, width: number, colourize: Colourize): string {
+function formatHeader(state: RunState, nowMs: number, width: number, colourize: TextColourizer): string {
   const isStopped = state.phase !== 'running';
   const colourName = getRunStatusColour(state);
-  const took = formatElapsedAsStopwatch(getActiveDurationMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
+  const took = formatElapsedAsStopwatch(getDurationExcludingPausesMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
   return colourize(
     colourName,
     truncateToWidth(
@@ -107,14 +107,14 @@ function formatMachineTable(
   rows: readonly MachineStatusRow[],
   nowMs: number,
   width: number,
-  colourize: Colourize,
+  colourize: TextColourizer,
   maxRows: number,
   earlierRuns: readonly RunState[],
 ): readonly string[] {
   const ends = estimateMachineEndTimes(state, rows, nowMs, earlierRuns);
   const wide = width >= minWideColumns;
   const title: Cells = {
-    node: chooseMachineNoun(rows),
+    node: chooseNodeOrMachineLabel(rows),
     step: 'step',
     elapsed: 'elapsed',
     guests: 'guests',
@@ -139,7 +139,9 @@ function buildCells(row: MachineStatusRow, state: RunState, endMs: number | unde
     node: row.node,
     step: formatStepCell(row, state, nowMs, wide),
     elapsed:
-      beganAtMs === undefined ? '-' : formatElapsedAsStopwatch(getActiveDurationMs(beganAtMs, row.done?.atMs ?? nowMs, state.pauses)),
+      beganAtMs === undefined
+        ? '-'
+        : formatElapsedAsStopwatch(getDurationExcludingPausesMs(beganAtMs, row.done?.atMs ?? nowMs, state.pauses)),
     guests: row.guests === 0 ? '-' : `${row.guestsMoved}/${row.guests}`,
     end: endMs === undefined ? '-' : formatTimeOfDay(endMs),
   };
@@ -150,7 +152,7 @@ function formatStepCell(row: MachineStatusRow, state: RunState, nowMs: number, w
   if (row.status !== 'working') return wide && row.status === 'done' ? `${word}, ${what}` : word;
   const kind = row.step === undefined ? 'checking' : formatStepName(row.step.kind);
   return wide && row.stepStartedAtMs !== undefined
-    ? `${kind}, ${formatElapsedAsStopwatch(getActiveDurationMs(row.stepStartedAtMs, nowMs, state.pauses))}`
+    ? `${kind}, ${formatElapsedAsStopwatch(getDurationExcludingPausesMs(row.stepStartedAtMs, nowMs, state.pauses))}`
     : kind;
 }
 

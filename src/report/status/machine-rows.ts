@@ -3,14 +3,14 @@
  * rows.
  */
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { listRemainingWork } from '../../model/run/event.ts';
+import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { listGuestsLeavingBeforeUpgrade, type MachinePlan } from '../../model/plan/plan.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, type Step } from '../../model/plan/step.ts';
 import {
   isRunOver,
   type GuestMove,
-  type FinishedMachineTurn,
+  type MachinePatchOutcome,
   type PlannedStepGroup,
   type RunState,
   type StepState,
@@ -34,7 +34,7 @@ export interface MachineStatusRow {
   readonly beganAtMs?: number;
   /** How long the run worked on this machine, excluding pauses. It is missing until that work has ended. */
   readonly tookMs?: number;
-  readonly done?: FinishedMachineTurn;
+  readonly done?: MachinePatchOutcome;
   readonly guestsMoved: number;
   readonly guests: number;
 }
@@ -77,14 +77,15 @@ function getTurnDurationMs(
   machine: MachinePlan | undefined,
   stepStates: readonly StepState[],
   beganAtMs: number | undefined,
-  { atMs }: FinishedMachineTurn,
+  { atMs }: MachinePatchOutcome,
   { pauses }: RunState,
 ): number | undefined {
   if (beganAtMs === undefined) return undefined;
   const isSplitTurn = machine?.beforeNodes === true && stepStates.every(({ status }) => status === 'done');
-  if (!isSplitTurn) return getActiveDurationMs(beganAtMs, atMs, pauses);
+  if (!isSplitTurn) return getDurationExcludingPausesMs(beganAtMs, atMs, pauses);
   return stepStates.reduce(
-    (sum, step) => sum + (step.status === 'done' ? getActiveDurationMs(step.firstAtMs ?? step.startedAtMs, step.endedAtMs, pauses) : 0),
+    (sum, step) =>
+      sum + (step.status === 'done' ? getDurationExcludingPausesMs(step.firstAtMs ?? step.startedAtMs, step.endedAtMs, pauses) : 0),
     0,
   );
 }
@@ -94,10 +95,10 @@ type InFlight = Extract<StepState, { status: 'in-flight' }>;
 function getRowStatus(
   state: RunState,
   node: string,
-  done: FinishedMachineTurn | undefined,
+  done: MachinePatchOutcome | undefined,
   current: Step | undefined,
 ): MachineStatusRow['status'] {
-  if (done !== undefined) return wasSkippedOrFailed(done) ? 'left' : 'done';
+  if (done !== undefined) return wasMachineSkippedOrFailed(done) ? 'left' : 'done';
   if (state.phase === 'paused' && state.paused?.step !== undefined && state.steps.get(state.paused.step)?.step.node === node)
     return 'paused';
   if (current === undefined) return 'waiting';
@@ -109,10 +110,10 @@ function getRowStatus(
  * Returns true if a machine's update failed, or if the machine was skipped without changes, for example because it was on hold or could not
  * be drained.
  */
-export function wasSkippedOrFailed(turn: Omit<FinishedMachineTurn, 'atMs'>): boolean {
+export function wasMachineSkippedOrFailed(turn: Omit<MachinePatchOutcome, 'atMs'>): boolean {
   const { packages, rebooted, failed } = turn;
   if (failed) return true;
-  return packages === 0 && !rebooted && listRemainingWork(turn).length > 0;
+  return packages === 0 && !rebooted && listRemainingMachineWork(turn).length > 0;
 }
 
 function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefined {

@@ -4,8 +4,8 @@ import { formatBytes, pluralize, formatDuration } from '../../model/text/format.
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepProgress } from '../../model/run/progress.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
-import { traitsByStepKind } from '../../model/plan/step-traits.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
+import { propertiesByStepKind } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, isMachineStep } from '../../model/plan/step.ts';
 import type { GuestMove, RunState, StepState } from '../../engine/journal/run-state.ts';
 import { formatElapsedAsStopwatch, formatTimeOfDay } from '../terminal/time-format.ts';
@@ -107,7 +107,7 @@ function formatByteFraction(part: number, whole: number): string {
 }
 
 /** Formats a phrase such as `expected end 04:20, at the latest 04:31`. */
-export function formatExpectedEnd({ end }: RunProgress): string {
+export function formatEstimatedRunEndTime({ end }: RunProgress): string {
   if (end === undefined) return 'end time not estimated yet';
   const [median, latest] = [formatTimeOfDay(end.p50), formatTimeOfDay(end.p95)];
   return `expected end ${median}${median === latest ? '' : `, at the latest ${latest}`}`;
@@ -116,7 +116,7 @@ export function formatExpectedEnd({ end }: RunProgress): string {
 type InFlight = Extract<StepState, { status: 'in-flight' }>;
 
 /** Describes what the run is doing or waiting for right now, with the elapsed time. */
-export function formatCurrentActivity(state: RunState, nowMs: number): string {
+export function formatCurrentRunActivity(state: RunState, nowMs: number): string {
   if (state.phase === 'paused')
     return `waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
@@ -124,7 +124,7 @@ export function formatCurrentActivity(state: RunState, nowMs: number): string {
   if (first === undefined) return 'checking the cluster';
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
   if (doing.length > 0) return toSingleLine(doing.join('; '));
-  const since = Math.min(...inFlight.map((step) => nowMs - getActiveDurationMs(step.startedAtMs, nowMs, state.pauses)));
+  const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
   const where = inFlight.map(({ step }) => step.node).join(', ');
   return toSingleLine(
     `${where}: waiting for ${describeActiveMoves(first, state, nowMs) ?? `${describeAwaitedEvent(first)} (${formatElapsedAsStopwatch(nowMs - since)})`}`,
@@ -139,20 +139,20 @@ function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, paus
   const aptProgress = doing?.[step.id];
   if (aptProgress === undefined) return [];
   const { action, name = 'packages', count, of: getValue, sinceMs } = aptProgress;
-  const idleMs = getActiveDurationMs(sinceMs, nowMs, pauses);
+  const idleMs = getDurationExcludingPausesMs(sinceMs, nowMs, pauses);
   if (action !== 'downloading' && idleMs >= stalledAfterMs)
     return [
       `${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: journalctl -u ${upgradeUnitName(run)}`,
     ];
   const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
   return [
-    `${step.node}: upgrading, ${part}${action} ${name} (${formatElapsedAsStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`,
+    `${step.node}: upgrading, ${part}${action} ${name} (${formatElapsedAsStopwatch(getDurationExcludingPausesMs(startedAtMs, nowMs, pauses))})`,
   ];
 }
 
 function describeAwaitedEvent({ step }: InFlight): string {
   if (isMachineStep(step)) return step.awaited;
-  return getFastRebootMethod(step) === 'soft' ? 'its services to restart' : traitsByStepKind[step.kind].awaited;
+  return getFastRebootMethod(step) === 'soft' ? 'its services to restart' : propertiesByStepKind[step.kind].awaited;
 }
 
 /** Lists the guests that are being moved, stopped or started, each with its elapsed time. */
@@ -164,5 +164,5 @@ function describeActiveMoves({ step }: InFlight, state: RunState, nowMs: number)
 
 function describeActiveMove({ how, title, to, startedAtMs }: GuestMove, { pauses }: RunState, nowMs: number): string {
   const towards = how === 'shutdown' ? 'to shut down' : how === 'start' ? 'to start' : `to reach ${to}`;
-  return `${title} ${towards} (${formatElapsedAsStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`;
+  return `${title} ${towards} (${formatElapsedAsStopwatch(getDurationExcludingPausesMs(startedAtMs, nowMs, pauses))})`;
 }

@@ -4,14 +4,14 @@
 import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
-import { describeWhatPauseWaitsFor, getPauseTraits } from '../../model/run/pause.ts';
-import { listRemainingWork } from '../../model/run/event.ts';
-import { isUpToDate, type Plan } from '../../model/plan/plan.ts';
-import { formatActiveDuration } from '../../model/time/active-duration.ts';
-import { buildNodeStepId, getShortStepKind } from '../../model/plan/step.ts';
-import { isRunOver, type FinishedMachineTurn, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
+import { describePauseWaitCondition, getPauseCodeProperties } from '../../model/run/pause.ts';
+import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
+import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
+import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { isRunOver, type MachinePatchOutcome, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { buildMachineStatusRows, wasSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
+import { buildMachineStatusRows, wasMachineSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
@@ -34,24 +34,24 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
 }
 
 /** Returns the result of a machine that the run has finished working on. */
-export function getFinalMachineResult(done: Omit<FinishedMachineTurn, 'atMs'>, state: RunState): MachineResult {
-  const remaining = listRemainingWork(done);
-  if (wasSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
+export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
+  const remaining = listRemainingMachineWork(done);
+  if (wasMachineSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
   return { word: 'done', what: describeAppliedChanges(done, state), remaining };
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
 export function formatMachineResult({ word, what, remaining }: MachineResult, tookMs?: number): string {
   if (what === '') return `${word}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
-  return `${word}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingWork(remaining)}`;
+  return `${word}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
 }
 
-export function formatRemainingWork(remaining: readonly string[]): string {
+export function formatRemainingMachineWork(remaining: readonly string[]): string {
   return remaining.length === 0 ? '' : `; remaining: ${remaining.join('; ')}`;
 }
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
-function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<FinishedMachineTurn, 'atMs'>, { steps, plan }: RunState): string {
+function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<MachinePatchOutcome, 'atMs'>, { steps, plan }: RunState): string {
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
@@ -70,10 +70,10 @@ function listPartialChanges(
     const id = `${stage}/${node}/${kind}`;
     const status = stepStates.get(id)?.status;
     // If a safety check paused the run, the upgrade or reboot command has not been issued, so the step has changed nothing yet.
-    const isHeld = phase !== 'running' && paused?.step === id && getPauseTraits(paused.code).gate === true;
+    const isHeld = phase !== 'running' && paused?.step === id && getPauseCodeProperties(paused.code).gate === true;
     return isHeld ? 'waiting' : status;
   };
-  const upgrade = steps.some(({ kind }) => getShortStepKind(kind) === 'upgrade') ? (getStatus('upgrade') ?? 'waiting') : undefined;
+  const upgrade = steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'upgrade') ? (getStatus('upgrade') ?? 'waiting') : undefined;
   const reboot = getStatus('reboot');
   return [
     ...(upgrade === undefined
@@ -109,7 +109,7 @@ export function formatMachineCounts(machines: readonly StagedMachine[]): string 
 }
 
 /** Formats a phrase such as `1 of 3 nodes and 0 of 2 guests done`. */
-export function formatDoneMachineCounts(rows: readonly (StagedMachine & Pick<MachineStatusRow, 'status'>)[]): string {
+export function formatCompletedMachineCounts(rows: readonly (StagedMachine & Pick<MachineStatusRow, 'status'>)[]): string {
   const nouns = [...new Set(rows.map((row) => getStageWording(row)[0]))];
   const parts = nouns.map((noun) => {
     const all = rows.filter((row) => getStageWording(row)[0] === noun);
@@ -119,7 +119,7 @@ export function formatDoneMachineCounts(rows: readonly (StagedMachine & Pick<Mac
 }
 
 /** Returns `node` if all machines are Proxmox VE nodes, and `machine` otherwise. */
-export function chooseMachineNoun(all: readonly StagedMachine[]): 'machine' | 'node' {
+export function chooseNodeOrMachineLabel(all: readonly StagedMachine[]): 'machine' | 'node' {
   return all.some(({ stage }) => stage !== undefined) ? 'machine' : 'node';
 }
 
@@ -136,11 +136,11 @@ export function formatRunOutcome(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
     case 'running':
-      return rows.length === 0 ? 'checking the cluster' : formatDoneMachineCounts(rows);
+      return rows.length === 0 ? 'checking the cluster' : formatCompletedMachineCounts(rows);
     case 'paused':
       return `paused: ${state.paused?.what ?? 'unknown reason'}`;
     case 'abandoned':
-      return `cancelled${rows.length === 0 ? '' : `, ${formatDoneMachineCounts(rows)}`}`;
+      return `cancelled${rows.length === 0 ? '' : `, ${formatCompletedMachineCounts(rows)}`}`;
     case 'finished': {
       const failed = rows.flatMap(({ done }) => (done?.failed === true ? [done.node] : []));
       const failures =
@@ -150,7 +150,8 @@ export function formatRunOutcome(state: RunState): string {
         others.length === 0 ? [] : [`${others.length > 3 ? pluralize(others.length, 'machine') : formatList(others)} not healthy`];
       const texts = [...failures, ...unhealthy, ...describeCompletedWork(rows, state)];
       if (texts.length > 0) return texts.join(', ');
-      const isAllUpToDate = (state.plan?.left ?? []).every(isUpToDate) && state.nodesDone.flatMap(listRemainingWork).length === 0;
+      const isAllUpToDate =
+        (state.plan?.left ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
       return isAllUpToDate ? 'nothing to do' : 'nothing was patched';
     }
     default:
@@ -171,15 +172,15 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
 export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): string {
   const { phase, beganAtMs, lastAtMs, pauses, paused, cancelling } = state;
   if (cancelling !== undefined && !isRunOver(state)) return `being cancelled${cancelling.by === undefined ? '' : ` by ${cancelling.by}`}`;
-  if (phase === 'running') return `running for ${formatActiveDuration(beganAtMs, nowMs, pauses)}`;
+  if (phase === 'running') return `running for ${formatDurationExcludingPauses(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;
-  const took = formatActiveDuration(beganAtMs, lastAtMs, pauses);
+  const took = formatDurationExcludingPauses(beganAtMs, lastAtMs, pauses);
   return phase === 'finished' ? `${formatRunOutcome(state)} in ${took}` : `${formatRunOutcome(state)}, after ${took}`;
 }
 
 /** Names the machines that needed no changes, or returns an empty string if there are none. */
 export function formatUpToDateMachines({ left }: Pick<Plan, 'left'>): string {
-  const subjects = left.flatMap((skipped) => (isUpToDate(skipped) ? [skipped.subject] : []));
+  const subjects = left.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [skipped.subject] : []));
   return subjects.length === 0 ? '' : `nothing to do: ${subjects.join(', ')}`;
 }
 
@@ -220,12 +221,14 @@ const stepLabels: Readonly<Record<string, string>> = {
 
 /** Returns the label for a step kind, or for the last segment of a step id. */
 export function formatStepName(kind: string): string {
-  const word = getShortStepKind(kind);
+  const word = getStepKindWithoutStage(kind);
   return stepLabels[word] ?? word;
 }
 
 export function formatPauseTitle({ code }: RecordedPause): string {
-  return describeWhatPauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run is waiting for ${describeWhatPauseWaitsFor(code)}`;
+  return describePauseWaitCondition(code) === 'you'
+    ? 'Your action is needed'
+    : `The run is waiting for ${describePauseWaitCondition(code)}`;
 }
 
 /**
@@ -261,7 +264,7 @@ export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVote
 type GuestChangeState = Pick<RunState, 'loans' | 'guests' | 'steps'>;
 
 /** Lists the guests that are currently stopped because of the run, for example `vm 304 (license) of pve3`. */
-export function listGuestsDown(state: GuestChangeState): readonly string[] {
+export function listGuestsStoppedByRun(state: GuestChangeState): readonly string[] {
   return state.loans.flatMap((change) => ('vmid' in change && isGuestDown(change, state) ? [`${change.title} of ${change.home}`] : []));
 }
 

@@ -3,8 +3,8 @@ import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { isUpToDate } from '../../model/plan/plan.ts';
-import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
@@ -13,9 +13,9 @@ import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTemporaryChanges, buildTemporaryChangesJson } from './temporary-changes.ts';
 import { buildMachineStatusRows, listEvacuationMoves, type MachineStatusRow } from './machine-rows.ts';
 import { truncateToWidth, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
-import { formatExpectedEnd, computeRunProgress, formatRunProgress, formatCurrentActivity } from './progress.ts';
+import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
 import {
-  listGuestsDown,
+  listGuestsStoppedByRun,
   formatRunHeadline,
   formatPauseDetails,
   formatRunMetadata,
@@ -42,7 +42,7 @@ export function formatRunStatus(
 ): string {
   const colourize = createColourizer(colour);
   const rows = buildMachineStatusRows(state);
-  const skipped = (state.plan?.left ?? []).filter((skipped) => !isUpToDate(skipped));
+  const skipped = (state.plan?.left ?? []).filter((skipped) => !isSkippedAsUpToDate(skipped));
   const nameWidth =
     Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
   const headline = earlierRuns === 'lost' ? formatInterruptedRunHeadline(state) : formatRunHeadline(state, nowMs);
@@ -92,7 +92,7 @@ function formatProgressLines(
   width: number,
 ): readonly string[] {
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
-  return [formatRunProgress(progress), formatCurrentActivity(state, nowMs), formatExpectedEnd(progress)].flatMap((text) =>
+  return [formatRunProgress(progress), formatCurrentRunActivity(state, nowMs), formatEstimatedRunEndTime(progress)].flatMap((text) =>
     wrapWithIndent('  ', text, width),
   );
 }
@@ -117,7 +117,8 @@ function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number)
   const { status, step, stepStartedAtMs } = row;
   if (status !== 'working' || step === undefined) return formatMachineResult(getMachineResult(row, state), row.tookMs);
   const guests = row.guests === 0 ? '' : `; ${row.guestsMoved} of ${pluralize(row.guests, 'guest')} moved`;
-  const since = stepStartedAtMs === undefined ? '' : ` for ${formatDuration(getActiveDurationMs(stepStartedAtMs, nowMs, state.pauses))}`;
+  const since =
+    stepStartedAtMs === undefined ? '' : ` for ${formatDuration(getDurationExcludingPausesMs(stepStartedAtMs, nowMs, state.pauses))}`;
   return `${formatStepName(step.kind)}${since} (${step.why}); ${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done${guests}`;
 }
 
@@ -143,7 +144,7 @@ function listMachineDetails(
 function formatPauseBlock(state: RunState, width: number): readonly string[] {
   const { phase, paused, cancelling } = state;
   if (phase !== 'paused' || paused === undefined || cancelling !== undefined) return [];
-  return formatTitledBlock(formatPauseTitle(paused), formatPauseDetails(paused, listGuestsDown(state), width));
+  return formatTitledBlock(formatPauseTitle(paused), formatPauseDetails(paused, listGuestsStoppedByRun(state), width));
 }
 
 /** systemctl does not truncate the status, so it is limited to about two lines of a terminal. */

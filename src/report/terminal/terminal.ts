@@ -32,9 +32,9 @@ const ansiCodes: Readonly<Record<TerminalColour, readonly [on: number, off: numb
   dim: [2, 22],
 };
 
-export type Colourize = (colourName: TerminalColour, text: string) => string;
+export type TextColourizer = (colourName: TerminalColour, text: string) => string;
 
-export function createColourizer(colour: boolean): Colourize {
+export function createColourizer(colour: boolean): TextColourizer {
   return (colourName, text) => (colour ? `\u001b[${ansiCodes[colourName][0]}m${text}\u001b[${ansiCodes[colourName][1]}m` : text);
 }
 

@@ -1,5 +1,5 @@
 /** Resolves a host that the `certificates` section refers to: a VMID, a name under `machines`, or a node. */
-import { buildNodeHost, type HostShell } from '../../clients/core/command.ts';
+import { buildNodeConnectionTarget, type HostShell } from '../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import type { MachineReference } from '../../config/sections/certificates.ts';
@@ -13,7 +13,7 @@ export type CertificateHostLookupContext = Pick<Runtime, 'ports' | 'config'> & {
   readonly cluster: Pick<ClusterState, 'nodes' | 'ownNode'>;
 };
 
-export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<CertificateHostLookupContext, 'ports' | 'cluster'>): HostShell {
+export function getLocalNodeShell({ ports: { shell }, cluster }: Pick<CertificateHostLookupContext, 'ports' | 'cluster'>): HostShell {
   return { shell, host: { name: cluster.ownNode, own: true } };
 }
 
@@ -25,7 +25,8 @@ export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<CertificateH
  */
 export async function resolveCertificateHost(reference: MachineReference, lookup: CertificateHostLookupContext): Promise<Host> {
   const { config, cluster } = lookup;
-  const getNodeHost = (name: string) => buildNodeHost(cluster.nodes.find((node) => node.name === name) ?? { name }, cluster.ownNode);
+  const getNodeHost = (name: string) =>
+    buildNodeConnectionTarget(cluster.nodes.find((node) => node.name === name) ?? { name }, cluster.ownNode);
   if (typeof reference === 'string' && cluster.nodes.some(({ name }) => name === reference)) return getNodeHost(reference);
   const [, machine] = typeof reference === 'string' ? (listConfiguredMachines(config).find(([name]) => name === reference) ?? []) : [];
   const vmid = typeof reference === 'number' ? reference : machine?.vmid;
@@ -37,7 +38,7 @@ export async function resolveCertificateHost(reference: MachineReference, lookup
       );
     return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { node: `${reference}` }) };
   }
-  const guest = (await runQuery(getOwnNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);
+  const guest = (await runQuery(getLocalNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);
   if (guest === undefined) throw new CertificateTargetError(`no guest in this cluster has VMID ${vmid}`, 'correct the VMID');
   const { kind, node } = guest;
   const name = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;

@@ -15,7 +15,7 @@ import {
 } from './clients/certificate-authority.ts';
 import type { CertificateAuthorityConfig } from '../../config/sections/certificates.ts';
 import { ShellError, type Argv } from '../../ports/shell.ts';
-import { resolveCertificateHost, getOwnNodeShell, type CertificateHostLookupContext } from './resolve-host.ts';
+import { resolveCertificateHost, getLocalNodeShell, type CertificateHostLookupContext } from './resolve-host.ts';
 import { CertificateTargetError } from './targets/target.ts';
 
 export async function signWithConfiguredCa(
@@ -53,7 +53,7 @@ async function resolveCa(
 ): Promise<{ readonly hostShell: HostShell; readonly authority: CertificateAuthority }> {
   const { on: reference, user, certificate, key, provisioner, password_file: passwordFile, command, root = '' } = settings;
   if (reference === undefined) {
-    const localShell = getOwnNodeShell(lookup);
+    const localShell = getLocalNodeShell(lookup);
     return {
       hostShell: localShell,
       authority: {

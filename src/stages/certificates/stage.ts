@@ -1,6 +1,6 @@
 /** This stage renews certificates from the administrator's own CA, installs them, and verifies what clients receive. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
-import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
+import { WebServiceError, webServiceErrorToSkipReason } from '../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
 import {
   parseCertificateChain,
@@ -17,8 +17,8 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import { buildMachineStepId } from '../../engine/steps/step-ids.ts';
-import { catchAsSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { readCaCertificateIfReachable } from './signing.ts';
 import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
 import {
@@ -32,7 +32,7 @@ import {
 import {
   restoreCertificateHandler,
   deployCertificateHandler,
-  getCertificateDeployment,
+  getCertificateDeploymentRecord,
   deleteUnusedKeysHandler,
   verifyCertificateHandler,
 } from './steps/deploy.ts';
@@ -79,7 +79,7 @@ async function readCertificateState(
     return { target, served, roots: rootPem === undefined ? undefined : parseCertificateChain(rootPem) };
   } catch (error) {
     if (error instanceof CertificateTargetError) return { why: error.why, lift: error.next };
-    if (error instanceof WebServiceError) return serviceErrorToSkipReason(error);
+    if (error instanceof WebServiceError) return webServiceErrorToSkipReason(error);
     if (error instanceof ShellError || error instanceof CommandFailedError || error instanceof UnparsableOutputError)
       return { why: error.message };
     throw error;
@@ -176,7 +176,7 @@ async function mapCertificates<T extends object>(
   return Promise.all(
     Object.entries(runtime.config.certificates).map(async ([certificate, settings]) => {
       const subject = formatCertificateTitle(certificate);
-      const result = await catchAsSkipReason(subject, runtime, async () =>
+      const result = await runOrReturnSkipReason(subject, runtime, async () =>
         transform(certificate, settings, await readCertificateState(certificate, settings, runtime, cluster, () => readRootOnce(settings))),
       );
       return 'why' in result ? { subject, ...result } : result;
@@ -184,7 +184,7 @@ async function mapCertificates<T extends object>(
   );
 }
 
-export const certificatesStage: MachineStage = {
+export const certificatesStage: MachinePatchStage = {
   name,
   steps,
   plan: async (runtime, cluster): Promise<StagePlan> => {
@@ -214,7 +214,7 @@ export const certificatesStage: MachineStage = {
   undo: (step, { reason }, context) => {
     const certificate = step.certificate ?? '';
     const deleteKeys = buildStep(certificate, 'tidy', 'deleting old keys');
-    const deployed = getCertificateDeployment(step, context);
+    const deployed = getCertificateDeploymentRecord(step, context);
     const next = reason.next;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')

@@ -223,11 +223,11 @@ export function getCertificateRenewalReason(
   const remainingMs = installed.validUntilMs - nowMs;
   if (remainingMs <= 0) return `the certificate expired on ${formatIsoDay(installed.validUntilMs)}`;
   return remainingMs * 3 <= installed.validUntilMs - installed.validFromMs
-    ? `the current one expires in ${formatRemainingValidity(remainingMs)}`
+    ? `the current one expires in ${formatCertificateTimeLeft(remainingMs)}`
     : undefined;
 }
 
-export function formatRemainingValidity(ms: number): string {
+export function formatCertificateTimeLeft(ms: number): string {
   const days = Math.floor(ms / dayMs);
   return days < 1 ? 'less than a day' : pluralize(days, 'day');
 }

@@ -11,10 +11,10 @@ import {
   packagesOwningFilesQuery,
 } from '../../clients/apt/dpkg.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
-import { buildKernelFacts, runKernelQueries, listAdminSelectedKernels } from '../../clients/linux/kernel.ts';
+import { buildKernelFacts, readBootKernelConfiguration, listAdminSelectedKernels } from '../../clients/linux/kernel.ts';
 import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
 import { runQuery, runQueries } from '../../clients/core/query.ts';
-import { cleanupUnitName } from '../../clients/linux/unit-names.ts';
+import { packageCleanupUnitName } from '../../clients/linux/unit-names.ts';
 import { unattendedUpgradesProgram } from '../../clients/apt/unattended-upgrades.ts';
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
@@ -22,14 +22,14 @@ import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure } from './apt-outcome.ts';
 import {
   isKernelPackage,
   planPackageCleanUp,
   removesOnlyGivenPackages,
   type KernelInventory,
-  type KernelRetentionInput,
+  type KernelRetentionCriteria,
 } from './kernel-retention.ts';
 import { removeSystemdJob, readSystemdJobState, buildPackageLockRetryResult, startSystemdJob } from './systemd-job.ts';
 
@@ -67,14 +67,14 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
   run: async (step, { removes }, context) => {
     const { node } = step;
     const shell = getHostShell(context, node);
-    const unit = cleanupUnitName(context.state().run);
+    const unit = packageCleanupUnitName(context.state().run);
     if ((await readSystemdJobState(shell, unit)).kind === 'working') return;
     if (getMode(step, context).startsWith('auto')) await cleanAptCache(node, context);
     if (removes.length > 0) await startSystemdJob(shell, unit, aptRemoveArgv(removes));
   },
   probe: async ({ node }, { removes, keeps }, context) => {
     const shell = getHostShell(context, node);
-    const unit = cleanupUnitName(context.state().run);
+    const unit = packageCleanupUnitName(context.state().run);
     const state = await readSystemdJobState(shell, unit);
     switch (state.kind) {
       case 'working':
@@ -107,7 +107,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
 async function selectUnneededPackages(
   shell: HostShell,
   hostKind: CleanUpHostKind,
-  scope: KernelRetentionInput['scope'],
+  scope: KernelRetentionCriteria['scope'],
   kernelBefore: string | undefined,
 ): Promise<CleanUpSelection> {
   const { removals } = await runQuery(shell, unusedPackagesQuery());
@@ -126,7 +126,7 @@ async function selectUnneededPackages(
  * kernel of its own.
  */
 async function readInventory(shell: HostShell, hostKind: CleanUpHostKind): Promise<KernelInventory | undefined> {
-  const readings = await runKernelQueries(shell, hostKind);
+  const readings = await readBootKernelConfiguration(shell, hostKind);
   const [facts, selected] = [buildKernelFacts(readings), listAdminSelectedKernels(readings)];
   return facts.known && selected.known ? { ...facts.value, selected: selected.value } : undefined;
 }
@@ -185,8 +185,10 @@ function buildCleanUpPause(node: string, seen: string, hostKind: CleanUpHostKind
  */
 async function listPackagesInUse(shell: HostShell): Promise<readonly string[]> {
   const { programs, services } = await runQueries(shell, { programs: runningExecutablesQuery, services: runningServicesQuery });
-  const files = unwrapOrThrow(programs).flatMap((path) => (path.startsWith('/usr/') ? [path, path.slice('/usr'.length)] : [path]));
-  const units = unwrapOrThrow(services).map((name) => name.replace(/@.*(?=\.)/s, '@'));
+  const files = unwrapQueryResultOrThrow(programs).flatMap((path) =>
+    path.startsWith('/usr/') ? [path, path.slice('/usr'.length)] : [path],
+  );
+  const units = unwrapQueryResultOrThrow(services).map((name) => name.replace(/@.*(?=\.)/s, '@'));
   return runQuery(
     shell,
     packagesOwningFilesQuery([

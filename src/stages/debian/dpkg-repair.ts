@@ -48,7 +48,7 @@ export async function startDpkgRepair(node: string, context: RunContext): Promis
  * Checks the `dpkg --configure -a` job. Returns `none` if it was never started, `over` if it has ended (successfully or not), and a "not
  * yet" result if it is still running or must be retried because dpkg was locked.
  */
-export async function checkDpkgRepair(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
+export async function checkDpkgRepairJob(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
   const shell = getHostShell(context, node);
   const unit = upgradeRepairUnitName(context.state().run);
   const state = await readSystemdJobState(shell, unit);

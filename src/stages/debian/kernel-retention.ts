@@ -2,7 +2,7 @@
  * Decides which of the packages that apt calls unused may be removed. Every kernel that the machine may still boot keeps all its packages.
  */
 import type { KernelFacts } from '../../model/cluster/node.ts';
-import { stripArchitecture, findForbiddenRemovals, type PackageSet } from '../../model/packages/package-set.ts';
+import { stripArchitecture, findForbiddenPackageRemovals, type PackageSet } from '../../model/packages/package-set.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 
 export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {
@@ -10,7 +10,7 @@ export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected
   readonly selected: readonly string[];
 }
 
-export interface KernelRetentionInput {
+export interface KernelRetentionCriteria {
   readonly scope: 'kernels' | 'autoremove';
   /** The machine's kernels. If they are unknown, this is `undefined` and all kernel packages are kept. */
   readonly kernels: KernelInventory | undefined;
@@ -40,7 +40,7 @@ export interface PackageCleanUpPlan {
  */
 export async function planPackageCleanUp(
   unused: readonly string[],
-  input: KernelRetentionInput,
+  input: KernelRetentionCriteria,
   apt: AptRemovalSimulator,
 ): Promise<PackageCleanUpPlan> {
   const candidates = input.scope === 'kernels' ? unused.filter(isKernelPackage) : unused;
@@ -70,9 +70,9 @@ export function isKernelPackage(name: string): boolean {
 
 function listRemovablePackages(
   names: readonly string[],
-  { kernels, kernelBefore, packagesInUse }: KernelRetentionInput,
+  { kernels, kernelBefore, packagesInUse }: KernelRetentionCriteria,
 ): readonly string[] {
-  const essential = findForbiddenRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
+  const essential = findForbiddenPackageRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
   const staying = kernels && listRetainedKernels(kernels, kernelBefore, names);
   return names.filter((name) => {
     if (essential.includes(name) || packagesInUse.includes(stripArchitecture(name))) return false;

@@ -1,10 +1,10 @@
 /** Checks for hold files, with which an administrator blocks a machine's upgrade and reboot even after patching has begun. */
-import { findActiveHold, formatHoldSummary, formatUnholdHint } from '../../model/cluster/hold.ts';
-import type { HoldFacts } from '../../model/cluster/node.ts';
+import { findActiveHold, formatHoldSummary, formatReleaseHoldHint } from '../../model/cluster/hold.ts';
+import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { RunContext } from '../../engine/run-context.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 
 /**
  * Pauses the run if an administrator has put the machine on hold with a hold file.
@@ -13,14 +13,14 @@ import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
  * @throws PauseError if a hold file exists.
  * @throws UnreadableStateError if the files could not be read.
  */
-export function assertMachineNotOnHold(node: string, files: QueryResult<readonly HoldFacts[]>, context: RunContext): void {
-  const hold = findActiveHold(unwrapOrThrow(files), context.runtime.ports.clock.now());
+export function assertMachineNotOnHold(node: string, files: QueryResult<readonly HoldFileContents[]>, context: RunContext): void {
+  const hold = findActiveHold(unwrapQueryResultOrThrow(files), context.runtime.ports.clock.now());
   if (hold === 'none') return;
   const { path } = hold;
   const words = formatHoldSummary(hold.text);
   throw new PauseError('check.blocked', {
     what: `${node} was put on hold while it was being patched`,
     seen: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
-    next: (retry) => `${formatUnholdHint(node, path)}; then: ${retry}`,
+    next: (retry) => `${formatReleaseHoldHint(node, path)}; then: ${retry}`,
   });
 }

@@ -2,7 +2,7 @@
 import { distUpgradeArgv, aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { downloadUnitName, packageListRefreshUnitName } from '../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode } from '../../model/run/pause.ts';
-import type { FetchStep, Step } from '../../model/plan/step.ts';
+import type { DownloadPackagesStep, Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { removeSystemdJob, pollSystemdJob, buildPackageLockRetryResult, startSystemdJob } from './systemd-job.ts';
@@ -32,7 +32,7 @@ export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: Jo
   }),
 });
 
-export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep>): StepHandler<FetchStep> => ({
+export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadPackagesStep>): StepHandler<DownloadPackagesStep> => ({
   run: ({ node, chosen }, _remembered, context) =>
     startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', chosen)),
   probe: (step, _remembered, context) =>

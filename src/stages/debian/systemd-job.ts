@@ -20,17 +20,17 @@ import {
 import type { AptProgress } from '../../model/run/progress.ts';
 import type { Argv } from '../../ports/shell.ts';
 import {
-  watchRemoteWork,
-  consumeRemoteWorkCompletion,
-  stopWatchingRemoteWork,
-  type RemoteWorkWaitResult,
+  watchRemoteJob,
+  checkAndClearRemoteJobFinished,
+  stopWatchingRemoteJob,
+  type RemoteJobWaitResult,
 } from '../../engine/steps/waiting.ts';
 import type { PerRunState } from '../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
-import { isTransientError, unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
-import { saveRunFile } from '../../engine/journal/stored-runs.ts';
-import { ignoreDiskFull } from '../../ports/store.ts';
+import { isTransientError, unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { writeFileToRunDirectory } from '../../engine/journal/stored-runs.ts';
+import { ignoreDiskFullError } from '../../ports/store.ts';
 
 export type SystemdJobState =
   /** The job was never started, or a reboot has removed its unit. The caller has to find out the result in another way. */
@@ -82,7 +82,7 @@ async function readStateAndReportProgress(
     doing: progress,
     log,
   } = part === undefined ? { ...(await runQueries(shell, queries)), log: undefined } : await runQueries(shell, { ...queries, log: part });
-  const now = unwrapOrThrow(state);
+  const now = unwrapQueryResultOrThrow(state);
   if (now.kind !== 'working') return now;
   if (progress.known && progress.value !== undefined) await onProgress(progress.value);
   if (log?.known === true) await appendLiveLog(shell, unit, context, log.value);
@@ -105,8 +105,8 @@ export async function pollSystemdJob(
     ? readSystemdJobState(shell, unit)
     : toJobState(await readStateAndReportProgress(shell, unit, context, onProgress), shell, unit));
   const { name, through, ssh } = shell.host;
-  if (state.kind !== 'working') stopWatchingRemoteWork(name, unit, context);
-  else if (through === undefined && ssh === undefined) watchRemoteWork(name, unit, () => waitForUnitEnd(shell, unit), context);
+  if (state.kind !== 'working') stopWatchingRemoteJob(name, unit, context);
+  else if (through === undefined && ssh === undefined) watchRemoteJob(name, unit, () => waitForUnitEnd(shell, unit), context);
   return state;
 }
 
@@ -115,10 +115,10 @@ export async function pollSystemdJob(
  * first call after the report returns true.
  */
 export function hasSystemdJobJustEnded({ host }: HostShell, unit: string, context: RunContext): boolean {
-  return consumeRemoteWorkCompletion(host.name, unit, context);
+  return checkAndClearRemoteJobFinished(host.name, unit, context);
 }
 
-async function waitForUnitEnd(shell: HostShell, unit: string): Promise<RemoteWorkWaitResult> {
+async function waitForUnitEnd(shell: HostShell, unit: string): Promise<RemoteJobWaitResult> {
   try {
     const result = await runQuery(shell, waitForUnitQuery(unit));
     return result === 'ended' ? 'ended' : result === 'at-work' ? 'not-yet' : 'cannot';
@@ -168,7 +168,7 @@ export async function removeSystemdJob(shell: HostShell, unit: string, state: 's
  */
 export async function saveAptJobLog(node: string, unit: string, context: RunContext, name: 'upgrade' | 'repair'): Promise<void> {
   const log = await runQuery(getHostShell(context, node), unitLogQuery(unit, maxJobLogLines));
-  await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName(name, node), log);
+  await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, buildMachineLogFileName(name, node), log);
   await reportBootWarnings(node, log, context);
 }
 
@@ -211,7 +211,9 @@ async function appendLiveLog({ host }: HostShell, unit: string, context: RunCont
   const now = { lines: lines + part.split('\n').length - 1, text: (text + part).slice(-maxLiveLogLength), fetchedAtMs: clock.elapsed() };
   getLiveLogs(context).set(key, now);
   if (part !== '')
-    await ignoreDiskFull(store.write(`runs/${context.state().run}/${buildMachineLogFileName('upgrade', host.name)}`, now.text, 'passing'));
+    await ignoreDiskFullError(
+      store.write(`runs/${context.state().run}/${buildMachineLogFileName('upgrade', host.name)}`, now.text, 'passing'),
+    );
 }
 
 /** Machine names are truncated to this length in file names. A truncated guest name stays unique, because it starts with the VMID. */

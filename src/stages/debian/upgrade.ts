@@ -25,10 +25,10 @@ import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/ru
 import type { StepHandler } from '../../engine/steps/step-handler.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { SingleUseStepCache } from '../../engine/steps/step-cache.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';
-import { removeDpkgRepairUnit, mayRepairDpkg, checkDpkgRepair, startDpkgRepair, listPackagesToReinstall } from './dpkg-repair.ts';
+import { removeDpkgRepairUnit, mayRepairDpkg, checkDpkgRepairJob, startDpkgRepair, listPackagesToReinstall } from './dpkg-repair.ts';
 import {
   buildMachineLogFileName,
   removeSystemdJob,
@@ -83,8 +83,8 @@ export const createAptUpgradeHandler = (
       readPreUpgradeState(step, context),
     );
     if (job.kind === 'working' || typeof repair === 'object') return;
-    const boot = unwrapOrThrow(bootId);
-    const unfinished = unwrapOrThrow(audit);
+    const boot = unwrapQueryResultOrThrow(bootId);
+    const unfinished = unwrapQueryResultOrThrow(audit);
     // Another process is running dpkg. The step starts nothing and waits, which does not count as a failed attempt.
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
@@ -96,7 +96,7 @@ export const createAptUpgradeHandler = (
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // The node may have rebooted since it was drained.
     assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
-    const now = unwrapOrThrow(pending);
+    const now = unwrapQueryResultOrThrow(pending);
     if (!isPackageSubset(now, set)) {
       const { added } = diffPackageSets(set, now);
       // New removals and release upgrades are never accepted here, because they are only checked during planning.
@@ -144,7 +144,7 @@ export const createAptUpgradeHandler = (
       case 'absent': {
         // The job's unit does not exist, because it never started or the node has rebooted. The installed versions show whether the upgrade
         // happened.
-        const repair = await checkDpkgRepair(step.node, context);
+        const repair = await checkDpkgRepairJob(step.node, context);
         if (typeof repair === 'object') return repair;
         const found = await verifyUpgrade(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
         if (found.yes && repair === 'over') await removeDpkgRepairUnit(step.node, context);
@@ -197,7 +197,7 @@ export const createAptUpgradeHandler = (
 
 interface PreUpgradeState {
   readonly job: SystemdJobState;
-  readonly repair: Awaited<ReturnType<typeof checkDpkgRepair>>;
+  readonly repair: Awaited<ReturnType<typeof checkDpkgRepairJob>>;
   readonly bootId: QueryResult<string>;
   readonly audit: QueryResult<string>;
   readonly pending: QueryResult<PackageSet>;
@@ -209,7 +209,7 @@ async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunCon
   const shell = getHostShell(context, node);
   const [job, repair, facts, pending] = await Promise.all([
     readSystemdJobState(shell, upgradeUnitName(context.state().run)),
-    checkDpkgRepair(node, context),
+    checkDpkgRepairJob(node, context),
     runQueries(shell, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
     readPendingPackages(set, shell),
   ]);

@@ -1,5 +1,5 @@
 /** Resolves the machines that the configuration names for an exporter. Nothing here does I/O. */
-import { buildNodeHost } from '../../clients/core/command.ts';
+import { buildNodeConnectionTarget } from '../../clients/core/command.ts';
 import { listUnifiControllers, listConfiguredMachines } from '../../config/machine-settings.ts';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
@@ -9,7 +9,7 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import type { Host } from '../../ports/shell.ts';
 import { selectGuestsToPatch } from '../guests/select-guests.ts';
 import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
-import { getEffectiveMachineConfig, getMachineHost, getMachineId } from '../os-patching/machine.ts';
+import { getEffectiveMachineConfig, getMachineConnectionTarget, getMachineId } from '../os-patching/machine.ts';
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 
 export interface ExporterHost {
@@ -58,7 +58,7 @@ function resolveExporterHost(
     return {
       title: machine.title,
       name: machine.name,
-      host: getMachineHost(machine, cluster, config),
+      host: getMachineConnectionTarget(machine, cluster, config),
       holdPaths: getEffectiveMachineConfig(machine, config).hold_paths,
       ...(guest === undefined ? {} : { guest }),
     };
@@ -79,7 +79,7 @@ function resolveNode(
   if (excluded_nodes.includes(name))
     return { title: name, why: 'the node is listed in excluded_nodes', lift: 'remove it from either excluded_nodes or exporters' };
   if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
-  return { title: name, name, host: buildNodeHost({ name, address }, ownNode), holdPaths: hold_paths };
+  return { title: name, name, host: buildNodeConnectionTarget({ name, address }, ownNode), holdPaths: hold_paths };
 }
 
 function explainUnknownHost(reference: string, config: Config, { nodes }: ClusterInventory): SkipReason {

@@ -11,7 +11,7 @@ import {
   exporterPackageQuery,
   exporterRestartDropInContent,
   getExporterRestartDropInPath,
-  type MetricsResponse,
+  type ExporterMetricsResponse,
   type ExporterPackageState,
   type ExporterServiceState,
 } from './clients/exporter-service.ts';
@@ -19,14 +19,14 @@ import { listeningPortsQuery, globalIpAddressesQuery, type ListeningPort } from 
 import { runQueries, type QueryResults } from '../../clients/core/query.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getExporterPackageName, getDefaultExporterPort, type ExporterName } from '../../model/packages/exporter.ts';
-import { isLoopback, parseSocketAddress, formatSocketAddress, parseListenAddress } from '../../model/network/listen-address.ts';
+import { isLoopbackAddress, parseSocketAddress, formatSocketAddress, parseListenAddress } from '../../model/network/listen-address.ts';
 import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import type { ExporterRef } from '../../model/plan/step.ts';
 import type { Config } from '../../config/schema.ts';
 import { filterAddressesInNetwork } from '../../model/network/address.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 
-export interface ExporterSetup {
+export interface ExporterInstallationState {
   readonly package: ExporterPackageState;
   /**
    * `defaults` holds the content of the exporter's file in `/etc/default`. `patience` holds the content of the systemd drop-in with which
@@ -39,21 +39,24 @@ export interface ExporterSetup {
   readonly addresses: readonly string[];
 }
 
-export interface ExporterState extends ExporterSetup {
+export interface ExporterState extends ExporterInstallationState {
   /** The command line of the running exporter, or empty if it is not running. */
   readonly commandLine: string;
-  readonly answer: MetricsResponse;
+  readonly answer: ExporterMetricsResponse;
 }
 
-const noMetricsResponse: MetricsResponse = { status: 0, isExpectedExporter: false };
+const noMetricsResponse: ExporterMetricsResponse = { status: 0, isExpectedExporter: false };
 export const listenAddressFlag = 'web.listen-address';
 export const textfileDirectoryFlag = 'collector.textfile.directory';
 
-export async function readExporterSetup(hostShell: HostShell, kind: ExporterName): Promise<QueryResult<ExporterSetup>> {
-  return toExporterSetup(await runQueries(hostShell, exporterSetupQueries(kind)));
+export async function readExporterInstallationState(
+  hostShell: HostShell,
+  kind: ExporterName,
+): Promise<QueryResult<ExporterInstallationState>> {
+  return toExporterInstallationState(await runQueries(hostShell, exporterInstallationQueries(kind)));
 }
 
-export function exporterSetupQueries(kind: ExporterName) {
+export function exporterInstallationQueries(kind: ExporterName) {
   return {
     package: exporterPackageQuery(kind),
     defaults: fileContentQuery(getExporterDefaultsPath(kind)),
@@ -64,7 +67,9 @@ export function exporterSetupQueries(kind: ExporterName) {
   };
 }
 
-export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporterSetupQueries>>): QueryResult<ExporterSetup> {
+export function toExporterInstallationState(
+  readings: QueryResults<ReturnType<typeof exporterInstallationQueries>>,
+): QueryResult<ExporterInstallationState> {
   return mapQueryResult(combineQueryResults(readings), ({ defaults, patience: dropIn, ...rest }) => ({
     ...rest,
     ...omitUndefined({ defaults, patience: dropIn }),
@@ -80,9 +85,9 @@ export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporte
 export async function readExporterState(
   hostShell: HostShell,
   { kind, flags }: ExporterRef,
-  knownSetup?: ExporterSetup,
+  knownSetup?: ExporterInstallationState,
 ): Promise<QueryResult<ExporterState>> {
-  const setup = knownSetup === undefined ? await readExporterSetup(hostShell, kind) : knownValue(knownSetup);
+  const setup = knownSetup === undefined ? await readExporterInstallationState(hostShell, kind) : knownValue(knownSetup);
   if (!setup.known) return setup;
   const { service } = setup.value;
   if (service.is !== 'running') return knownValue({ ...setup.value, commandLine: '', answer: noMetricsResponse });
@@ -101,7 +106,7 @@ export async function readExporterState(
 export function getExporterListenAddress(
   kind: ExporterName,
   flags: ExporterRef['flags'],
-  { defaults = '' }: Pick<ExporterSetup, 'defaults'>,
+  { defaults = '' }: Pick<ExporterInstallationState, 'defaults'>,
 ): { readonly address: string; readonly port: number } {
   return (
     parseSocketAddress(flags[listenAddressFlag] ?? getFlagFromDefaultsFile(defaults, listenAddressFlag) ?? '') ?? {
@@ -121,12 +126,12 @@ export function formatExporterListenAddress(...wanted: Parameters<typeof getExpo
  * Returns the files that have to change, as a map from path to new content. Existing settings that have the desired effect are left as the
  * administrator wrote them.
  */
-export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: ExporterSetup): Readonly<Record<string, string>> {
+export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: ExporterInstallationState): Readonly<Record<string, string>> {
   const { defaults = '' } = state;
   const wanted = setFlagsInDefaultsFile(defaults, flags);
   if (wanted === defaults) return {};
   const { address } = getExporterListenAddress(kind, flags, state);
-  const bindsToLateAddress = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
+  const bindsToLateAddress = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopbackAddress(address);
   // The defaults file is written after the systemd drop-in. An up-to-date defaults file therefore proves that both files were written.
   return {
     ...(bindsToLateAddress && state.patience === undefined ? { [getExporterRestartDropInPath(kind)]: exporterRestartDropInContent } : {}),
@@ -150,7 +155,7 @@ export function exporterRunsWithConfiguredFlags(defaults: string, commandLine: s
 /** Describes another program that uses the exporter's port, such as `nginx on *:9100`. */
 export function findExporterPortConflict(
   { kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>,
-  state: Pick<ExporterSetup, 'defaults' | 'listeners'>,
+  state: Pick<ExporterInstallationState, 'defaults' | 'listeners'>,
 ): string | undefined {
   const wanted = getExporterListenAddress(kind, flags, state);
   const other = state.listeners.find(({ place, program }) => {
@@ -201,7 +206,7 @@ export function getDesiredExporterFlags(
   kind: ExporterName,
   isLocalNode: boolean,
   { exporters, metrics }: Pick<Config, 'exporters' | 'metrics'>,
-  state: Pick<ExporterSetup, 'addresses' | 'defaults'>,
+  state: Pick<ExporterInstallationState, 'addresses' | 'defaults'>,
 ): ExporterRef['flags'] | SkipReason {
   const listen = exporters[kind]?.listen;
   const address = listen === undefined ? undefined : resolveListenAddress(kind, listen, state.addresses);
@@ -221,7 +226,7 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
   const [address] =
     isIP(at) === 0
       ? (filterAddressesInNetwork(at, ownAddresses) ?? [])
-      : isEverywhere || isLoopback(at) || ownAddresses.includes(at)
+      : isEverywhere || isLoopbackAddress(at) || ownAddresses.includes(at)
         ? [at]
         : [];
   if (address !== undefined) return formatSocketAddress(address, port);

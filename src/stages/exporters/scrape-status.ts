@@ -5,10 +5,10 @@ import { getPrometheusConfig } from '../../config/sections/exporters.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { fetchPrometheusTargets, type PrometheusTarget } from './clients/prometheus.ts';
 import { getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
-import { isLoopback, formatSocketAddress } from '../../model/network/listen-address.ts';
+import { isLoopbackAddress, formatSocketAddress } from '../../model/network/listen-address.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ExporterRef } from '../../model/plan/step.ts';
-import { getExporterListenAddress, type ExporterSetup } from './exporter-state.ts';
+import { getExporterListenAddress, type ExporterInstallationState } from './exporter-state.ts';
 
 export interface ExporterEndpoint {
   readonly kind: ExporterName;
@@ -27,14 +27,14 @@ export interface ExporterEndpoint {
  */
 export function getExporterEndpoint(
   { kind, name, flags, on }: ExporterRef,
-  setup: ExporterSetup,
+  setup: ExporterInstallationState,
   server: string,
   ownNode: string,
 ): ExporterEndpoint {
   const { address, port } = getExporterListenAddress(kind, flags, setup);
   const addresses = [...new Set([...(address === '' ? [] : [address]), ...setup.addresses])];
   const prometheusHost = new URL(server).hostname.replace(/^\[|\]$/g, '');
-  const isLocal = isLoopback(prometheusHost) || prometheusHost === 'localhost';
+  const isLocal = isLoopbackAddress(prometheusHost) || prometheusHost === 'localhost';
   return {
     kind,
     name,
@@ -53,7 +53,7 @@ export function findTargetsOfExporter(
   targets: readonly PrometheusTarget[],
 ): readonly PrometheusTarget[] {
   const isOwnAddress = (address: string): boolean => {
-    if (isLoopback(address) || address === 'localhost') return isBeside;
+    if (isLoopbackAddress(address) || address === 'localhost') return isBeside;
     return addresses.includes(address) || matchesHostname(address, name);
   };
   return targets.filter((target) => target.port === port && isOwnAddress(target.address));
@@ -65,7 +65,7 @@ export function matchesHostname(host: string, name: string): boolean {
 }
 
 /** Explains why Prometheus is not scraping the exporter, or returns `undefined` if at least one of the exporter's targets is up. */
-export function findScrapeProblem(endpoint: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
+export function findPrometheusScrapeProblem(endpoint: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
   const ownTargets = findTargetsOfExporter(endpoint, targets);
   if (ownTargets.some(({ health }) => health === 'up')) return undefined;
   const [first] = ownTargets;

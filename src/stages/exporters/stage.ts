@@ -2,7 +2,7 @@
  * This stage installs, configures and verifies Prometheus exporters, and runs after all other stages. Installed exporters are not upgraded
  * here, because their packages are upgraded when their machines are patched.
  */
-import { applianceMarkerFilesQuery, detectAppliance, osReleaseQuery } from '../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName, osReleaseQuery } from '../../clients/linux/os-facts.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
@@ -13,35 +13,35 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { catchAsSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachineStage } from '../../engine/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage } from '../../engine/runtime.ts';
 import {
   readExporterState,
   getExporterFilesToWrite,
   exporterRunsWithConfiguredFlags,
   findExporterProblem,
   formatExporterListenAddress,
-  exporterSetupQueries,
+  exporterInstallationQueries,
   findExporterPortConflict,
   textfileDirectoryFlag,
-  toExporterSetup,
+  toExporterInstallationState,
   getDesiredExporterFlags,
   type ExporterState,
 } from './exporter-state.ts';
 import { resolveExporterHosts, type ExporterHost } from './exporter-hosts.ts';
-import { findScrapeProblem, getExporterEndpoint, readPrometheusTargets, type PrometheusTargetList } from './scrape-status.ts';
-import { installExporterHandler, refreshExporterListsHandler, formatExporterPortConflictHint } from './steps/install.ts';
-import { verifyExporterHandler, verifyScrapeHandler } from './steps/verify.ts';
+import { findPrometheusScrapeProblem, getExporterEndpoint, readPrometheusTargets, type PrometheusTargetList } from './scrape-status.ts';
+import { installExporterHandler, refreshExporterPackageListsHandler, formatExporterPortConflictHint } from './steps/install.ts';
+import { verifyExporterHandler, verifyPrometheusScrapeHandler } from './steps/verify.ts';
 import { configureExporterHandler } from './steps/configure.ts';
 import { restoreExporterSettingsHandler, disableExporterHandler, planExporterUndo } from './steps/undo.ts';
 
 const name = 'exporters';
 const steps = {
-  refresh: refreshExporterListsHandler,
+  refresh: refreshExporterPackageListsHandler,
   install: installExporterHandler,
   settings: configureExporterHandler,
   prove: verifyExporterHandler,
-  scrape: verifyScrapeHandler,
+  scrape: verifyPrometheusScrapeHandler,
   'put-back': restoreExporterSettingsHandler,
   'switch-off': disableExporterHandler,
 };
@@ -68,7 +68,7 @@ async function discoverExporters(runtime: Runtime, cluster: ClusterState): Promi
         const found =
           'why' in exporterHost
             ? exporterHost
-            : await catchAsSkipReason(title, runtime, () => discoverExporter(kind, exporterHost, runtime));
+            : await runOrReturnSkipReason(title, runtime, () => discoverExporter(kind, exporterHost, runtime));
         return { title, wave, found };
       },
     ),
@@ -85,9 +85,9 @@ async function discoverExporter(
   try {
     const { system, marks, hold, ...rest } = await runQueries(hostShell, {
       system: osReleaseQuery,
-      marks: applianceMarkerFilesQuery,
+      marks: applianceDetectionFilesQuery,
       hold: holdFilesQuery(exporterHost.holdPaths),
-      ...exporterSetupQueries(kind),
+      ...exporterInstallationQueries(kind),
     });
     if (!system.known) return { why: `cannot identify the operating system: ${system.why}` };
     const { family, name: called } = system.value;
@@ -96,13 +96,13 @@ async function discoverExporter(
         why: `it runs ${called}, but proxroll can only install exporters on Debian-based systems`,
         lift: 'install the exporter by hand',
       };
-    const appliance = detectAppliance(system.value, marks.known ? marks.value : []);
+    const appliance = detectVendorApplianceName(system.value, marks.known ? marks.value : []);
     if (appliance === 'TrueNAS')
       return { why: `it runs ${appliance}, which manages its own packages`, lift: 'use its built-in monitoring instead' };
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none') return { why: `the machine is on hold because ${held.path} exists`, lift: 'remove that file to release the hold' };
-    const setup = toExporterSetup(rest);
+    const setup = toExporterInstallationState(rest);
     if (!setup.known) return { why: setup.why };
     const flags = getDesiredExporterFlags(kind, exporterHost.host.own, config, setup.value);
     if (isReason(flags)) return flags;
@@ -183,10 +183,10 @@ function explainUnchanged(
 ): SkipReason {
   if (targets === undefined) return noUpdatesSkipReason;
   if ('why' in targets) return targets;
-  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? noUpdatesSkipReason;
+  return findPrometheusScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? noUpdatesSkipReason;
 }
 
-export const exportersStage: MachineStage = {
+export const prometheusExporterSetupStage: MachinePatchStage = {
   name,
   steps,
   plan: async (runtime, cluster) => {
@@ -200,7 +200,7 @@ export const exportersStage: MachineStage = {
     const skipped: SkippedMachine[] = [];
     for (const exporter of discovered) {
       const { title: subject, found } = exporter;
-      const planned = await catchAsSkipReason<PlannedMachine | SkipReason>(subject, runtime, () => {
+      const planned = await runOrReturnSkipReason<PlannedMachine | SkipReason>(subject, runtime, () => {
         if ('why' in found) return found;
         return listPlannedChanges(found.id, found.state).length > 0
           ? planExporter(exporter, found, hasPrometheus)

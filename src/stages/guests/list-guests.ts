@@ -1,6 +1,6 @@
 /** Lists the guests of the cluster with their pending updates, without changing anything. */
 import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
-import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
+import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
@@ -14,12 +14,12 @@ export async function listGuestUpdateStatuses(
   runtime: Runtime,
   cluster: ClusterState,
   only: readonly number[],
-): Promise<readonly ListedGuest[]> {
+): Promise<readonly GuestListRow[]> {
   const all = cluster.guests.known ? cluster.guests.value : [];
   const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));
   const { machines = {} } = await readMetricsHistory(runtime.ports.store);
   return Promise.all(
-    wanted.map(async (guest): Promise<ListedGuest> => {
+    wanted.map(async (guest): Promise<GuestListRow> => {
       const { vmid, kind, name, node } = guest;
       const patchedAtMs = machines[formatGuestTitle(guest)]?.patchedAtMs;
       const listed = {

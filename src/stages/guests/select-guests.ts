@@ -10,7 +10,7 @@ import {
 } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { formatUnholdHint } from '../../model/cluster/hold.ts';
+import { formatReleaseHoldHint } from '../../model/cluster/hold.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
@@ -83,7 +83,7 @@ export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pic
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
   return hold === 'none'
     ? undefined
-    : { why: `its node ${name} is on hold because ${hold.path} exists`, lift: formatUnholdHint(name, hold.path) };
+    : { why: `its node ${name} is on hold because ${hold.path} exists`, lift: formatReleaseHoldHint(name, hold.path) };
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */

@@ -1,5 +1,5 @@
 /** Identifies the disk checks that a machine has passed. A baseline stores these keys, so that messages can be reworded freely. */
-import type { MachineBaseline } from '../os-patching/verification/read-baseline.ts';
+import type { MachineHealthBaseline } from '../os-patching/verification/read-baseline.ts';
 
 const descriptions = {
   'raid-complete': (array: string) => `array ${array} has all of its disks`,
@@ -29,7 +29,7 @@ const legacySentences: readonly (readonly [DiskCheck, RegExp])[] = [
 ];
 
 /** Replaces the sentences in a baseline of 0.3.0 with keys. A newer baseline stays the same. */
-export function upgradeLegacyDiskBaseline(baseline: MachineBaseline): MachineBaseline {
+export function upgradeLegacyDiskBaseline(baseline: MachineHealthBaseline): MachineHealthBaseline {
   const disks = baseline['disks']?.map((entry) => {
     for (const [check, pattern] of legacySentences) {
       const subject = pattern.exec(entry)?.[1];

@@ -5,7 +5,7 @@ import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getNodeHoldSkipReason, getGuestSkipReason } from '../guests/select-guests.ts';
 import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
-import { guestToMachine, appliancesByKind, type MachineToPatch } from '../os-patching/machine.ts';
+import { guestToMachine, applianceProductsByMachineKind, type MachineToPatch } from '../os-patching/machine.ts';
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
@@ -18,7 +18,7 @@ export function selectMachinesToPatch(
     const { vmid, host = '', kind } = settings;
     const configKey = `machines.${name}`;
     if (vmid === undefined) {
-      const product = appliancesByKind[kind];
+      const product = applianceProductsByMachineKind[kind];
       const node = [name, host].find((reference) => nodes.has(reference));
       if (node === undefined) machines.push({ title: name, name, settings, ...(product === undefined ? {} : { product }) });
       else

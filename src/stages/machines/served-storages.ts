@@ -1,17 +1,17 @@
 /** Finds the cluster's storages that a machine serves, and the guest backups that are written to them. */
-import type { ScheduledServerJob } from './clients/pbs.ts';
+import type { ScheduledStorageServerJob } from './clients/pbs.ts';
 import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { readClusterResources } from '../../clients/proxmox/cluster/resource-files.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
-import { listServedStorages } from '../../gates/dependencies.ts';
+import { listStoragesServedByMachine } from '../../gates/dependencies.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../engine/run-context.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { excludeOtherMachinesAddresses } from '../os-patching/dependents.ts';
 
 async function readServedStorages(step: MachineStep, context: RunContext): Promise<readonly string[]> {
@@ -20,7 +20,10 @@ async function readServedStorages(step: MachineStep, context: RunContext): Promi
   const name = findMachineConfig(context.runtime.config, step)?.name ?? step.node;
   const claimed = [...valueOrDefault(addresses, []), ...(sshAddress === undefined ? [] : [sshAddress])];
   const ownAddresses = excludeOtherMachinesAddresses(claimed, step, context.runtime.config);
-  return listServedStorages({ name, addresses: ownAddresses, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
+  return listStoragesServedByMachine(
+    { name, addresses: ownAddresses, ...omitUndefined({ vmid: step.guest?.vmid }) },
+    context.getClusterState(),
+  );
 }
 
 /**
@@ -40,7 +43,7 @@ export async function readActiveStoragesServedByMachine(
 
 export interface GuestBackupActivity {
   readonly running: readonly string[];
-  readonly next: readonly ScheduledServerJob[];
+  readonly next: readonly ScheduledStorageServerJob[];
 }
 
 /**
@@ -58,7 +61,7 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
   const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery });
   const nowMs = context.runtime.ports.clock.now();
   return {
-    running: filterRunningTasks(unwrapOrThrow(tasks))
+    running: filterRunningTasks(unwrapQueryResultOrThrow(tasks))
       .filter(({ type }) => type === 'vzdump')
       .map(
         ({ node, id, startedAtS }) =>

@@ -15,11 +15,11 @@ import { runQueryList, runQueries } from '../../clients/core/query.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { getHostShell } from '../../engine/run-context.ts';
-import type { ExtraMachineBaselineChecks, MachineBaseline } from '../os-patching/verification/read-baseline.ts';
+import type { StageSpecificHealthChecks, MachineHealthBaseline } from '../os-patching/verification/read-baseline.ts';
 import { readActiveStoragesServedByMachine } from './served-storages.ts';
 import { buildDiskCheckKey, describeDiskCheck, upgradeLegacyDiskBaseline } from './disk-checks.ts';
 
-export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
+export const storageServerHealthChecks: StageSpecificHealthChecks = {
   read: async (step, context) => {
     const hostShell = getHostShell(context, step.node);
     const settings = findMachineConfig(context.runtime.config, step);
@@ -28,7 +28,7 @@ export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
       ...(settings?.kind === 'pbs' ? await readBackupServerHealth(hostShell) : await readDiskHealth(hostShell)),
       ...(settings?.kind === 'omv' ? keepKnownLists(await runQueries(hostShell, { settings: omvPendingModulesQuery })) : {}),
       ...(storages === undefined ? {} : keepKnownLists({ storages })),
-      ...(step.guest === undefined ? { interfaces: await listStableInterfaceNames(hostShell) } : {}),
+      ...(step.guest === undefined ? { interfaces: await listInterfacesKeepingNameAtBoot(hostShell) } : {}),
     };
   },
   missing: {
@@ -41,11 +41,11 @@ export const storageServerBaselineChecks: ExtraMachineBaselineChecks = {
 };
 
 /** Keeps the lists that were read successfully and drops the results of failed queries. */
-function keepKnownLists(results: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
+function keepKnownLists(results: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineHealthBaseline {
   return Object.fromEntries(Object.entries(results).flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));
 }
 
-async function readBackupServerHealth(hostShell: HostShell): Promise<MachineBaseline> {
+async function readBackupServerHealth(hostShell: HostShell): Promise<MachineHealthBaseline> {
   const { stores, fingerprint, daemon } = await runQueries(hostShell, {
     stores: pbsUsableDatastoresQuery,
     fingerprint: pbsFingerprintQuery,
@@ -57,7 +57,7 @@ async function readBackupServerHealth(hostShell: HostShell): Promise<MachineBase
   return keepKnownLists({ stores, fingerprint: mapQueryResult(fingerprint, (text) => [text]), troubles });
 }
 
-async function readDiskHealth(hostShell: HostShell): Promise<MachineBaseline> {
+async function readDiskHealth(hostShell: HostShell): Promise<MachineHealthBaseline> {
   const { arrays, mounts, drives } = await runQueries(hostShell, {
     arrays: mdArraysQuery,
     mounts: btrfsMountsQuery,
@@ -88,7 +88,7 @@ async function readDiskHealth(hostShell: HostShell): Promise<MachineBaseline> {
 }
 
 /** Lists the interfaces that will keep their names at the next boot. An interface that udev renames would come up without an address. */
-export async function listStableInterfaceNames(hostShell: HostShell): Promise<readonly string[]> {
+export async function listInterfacesKeepingNameAtBoot(hostShell: HostShell): Promise<readonly string[]> {
   const { links } = await runQueries(hostShell, { links: activeInterfaceNamesQuery });
   const names = valueOrDefault(links, []);
   const udevNames = await runQueryList(hostShell, names.map(predictedInterfaceNamesQuery));

@@ -12,7 +12,7 @@ import { combineQueryResults } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import type { RunContext } from '../../engine/run-context.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import {
   pbsActiveOperationCountQuery,
   takeDatastoreOfflineCommand,
@@ -20,7 +20,7 @@ import {
   pbsScheduledJobsQueries,
   bringDatastoreOnlineCommand,
   pbsDatastoresQuery,
-  type ScheduledServerJob,
+  type ScheduledStorageServerJob,
 } from './clients/pbs.ts';
 import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clients/disks.ts';
 import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
@@ -28,7 +28,7 @@ import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUn
 export interface StorageServerDriver {
   readUsage(hostShell: HostShell, nowMs: number): Promise<StorageServerActivity>;
   /** Lists the jobs that the server will start on its own schedule. */
-  listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledServerJob[]>;
+  listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledStorageServerJob[]>;
   /**
    * Reports which of the server's services are online and which are offline. The services are the datastores of a backup server, or the
    * Samba unit of a file server.
@@ -65,13 +65,13 @@ export function getStorageServerDriver(step: MachineStep, { runtime }: Pick<RunC
 const backupServerDriver: StorageServerDriver = {
   readUsage: async (hostShell, nowMs) => {
     const results = await runQueries(hostShell, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
-    const tasks = unwrapOrThrow(results.tasks).map(({ type, id, user, startedAtS }) => {
+    const tasks = unwrapQueryResultOrThrow(results.tasks).map(({ type, id, user, startedAtS }) => {
       const age = formatDuration(Math.max(0, nowMs - startedAtS * 1000));
       return `${id === '' ? type : `${type} of ${id}`} by ${user}, running for ${age}`;
     });
-    const names = unwrapOrThrow(results.stores).map(({ name }) => name);
+    const names = unwrapQueryResultOrThrow(results.stores).map(({ name }) => name);
     const clients = (await runQueryList(hostShell, names.map(pbsActiveOperationCountQuery))).flatMap((active, index) => {
-      const count = unwrapOrThrow(active);
+      const count = unwrapQueryResultOrThrow(active);
       return count === 0 ? [] : [`${pluralize(count, 'client')} using datastore ${names[index] ?? ''}`];
     });
     // PBS also counts each task as an active operation on its datastore. To avoid listing the same work twice, the active operations are
@@ -97,7 +97,7 @@ const backupServerDriver: StorageServerDriver = {
 /** Samba is stopped during patching. RAID rebuilds and scrubs count as activity too, because a reboot would interrupt them. */
 const fileServerDriver: StorageServerDriver = {
   readUsage: async (hostShell) => {
-    const { written, clients, arrays, mounts, ...results } = unwrapOrThrow(
+    const { written, clients, arrays, mounts, ...results } = unwrapQueryResultOrThrow(
       combineQueryResults(
         await runQueries(hostShell, {
           writers: sambaWritersQuery,
@@ -117,7 +117,7 @@ const fileServerDriver: StorageServerDriver = {
           ...(address === undefined ? {} : { from: address }),
         })),
         ...arrays.flatMap(({ name, work }) => (work === undefined ? [] : [{ text: `${work} of array ${name}` }])),
-        ...scrubs.flatMap((isRunning, index) => (unwrapOrThrow(isRunning) ? [{ text: `scrub of ${mounts[index] ?? ''}` }] : [])),
+        ...scrubs.flatMap((isRunning, index) => (unwrapQueryResultOrThrow(isRunning) ? [{ text: `scrub of ${mounts[index] ?? ''}` }] : [])),
         // A userspace NFS server has no write counter, so any connected client may be writing.
         ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may be writing over NFS` }] : []),
       ],

@@ -6,32 +6,32 @@ import { PauseError } from '../../model/run/pause.ts';
 import { getGuestPolicy } from '../../model/guests/evacuation-method.ts';
 import { getHostShell } from '../../engine/run-context.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { queryOrThrowStepNotStarted } from '../../engine/steps/transient-errors.ts';
-import type { MachineStage } from '../../engine/runtime.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../engine/steps/transient-errors.ts';
+import type { MachinePatchStage } from '../../engine/runtime.ts';
 import { createOsPatchingStage, type PatchableMachineInspection } from '../os-patching/create-stage.ts';
 import { getMachineId, type MachineToPatch } from '../os-patching/machine.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
-import { getMachineBaselineList } from '../os-patching/steps/define-step.ts';
+import { getListRecordedBeforePatching } from '../os-patching/steps/define-step.ts';
 import { planGuestRollback } from '../os-patching/rollback/rollback-steps.ts';
-import type { ExtraMachineSteps } from '../os-patching/plan-machine.ts';
+import type { StageSpecificPatchStepsByPhase } from '../os-patching/plan-machine.ts';
 import { selectMachinesToPatch } from './select-machines.ts';
-import { listStableInterfaceNames, storageServerBaselineChecks } from './server-checks.ts';
+import { listInterfacesKeepingNameAtBoot, storageServerHealthChecks } from './server-checks.ts';
 import { shutDownDependentGuestsHandler, startDependentGuestsHandler } from './steps/dependent-guests.ts';
-import { waitForIdleServerHandler } from './steps/wait-until-idle.ts';
-import { bringServerOnlineHandler, takeServerOfflineHandler, withServerOffline } from './steps/offline.ts';
+import { waitForIdleStorageServerHandler } from './steps/wait-until-idle.ts';
+import { bringStorageServerOnlineHandler, takeStorageServerOfflineHandler, wrapStepWithStorageServerOffline } from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 
 const name = 'machines';
-const common = createOsPatchingHandlers(storageServerBaselineChecks);
+const common = createOsPatchingHandlers(storageServerHealthChecks);
 const steps = {
   ...common,
-  upgrade: withServerOffline(common.upgrade),
-  'dnf-upgrade': withServerOffline(common['dnf-upgrade']),
-  'apk-upgrade': withServerOffline(common['apk-upgrade']),
-  restart: withServerOffline(withInterfaceNameCheck(common.restart)),
-  quiet: waitForIdleServerHandler,
-  close: takeServerOfflineHandler,
-  open: bringServerOnlineHandler,
+  upgrade: wrapStepWithStorageServerOffline(common.upgrade),
+  'dnf-upgrade': wrapStepWithStorageServerOffline(common['dnf-upgrade']),
+  'apk-upgrade': wrapStepWithStorageServerOffline(common['apk-upgrade']),
+  restart: wrapStepWithStorageServerOffline(withInterfaceNameCheck(common.restart)),
+  quiet: waitForIdleStorageServerHandler,
+  close: takeStorageServerOfflineHandler,
+  open: bringStorageServerOnlineHandler,
   settings: applyOmvSettingsHandler,
   'shut-guests': shutDownDependentGuestsHandler,
   'start-guests': startDependentGuestsHandler,
@@ -42,8 +42,9 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
   return {
     ...restart,
     run: async (step, memo, context) => {
-      const before = getMachineBaselineList(step, 'interfaces', context) ?? [];
-      const stable = before.length > 0 ? await queryOrThrowStepNotStarted(listStableInterfaceNames(getHostShell(context, step.node))) : [];
+      const before = getListRecordedBeforePatching(step, 'interfaces', context) ?? [];
+      const stable =
+        before.length > 0 ? await wrapQueryErrorAsStepNotStarted(listInterfacesKeepingNameAtBoot(getHostShell(context, step.node))) : [];
       const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
@@ -72,14 +73,14 @@ function planServerSteps(
   { ports }: PatchableMachineInspection,
   kind: string | undefined,
   guestsWithDisks: readonly GuestFacts[],
-): ExtraMachineSteps {
+): StageSpecificPatchStepsByPhase {
   const dependants = guestsWithDisks.map((guest) => ({ kind: guest.kind, vmid: guest.vmid, title: formatGuestTitle(guest) }));
   const forGuests = dependants.length === 0 ? {} : { dependants };
   const hasClients = kind !== 'linux' || dependants.length > 0 || ports.some((socket) => fileServerPortPattern.test(socket));
   if (!hasClients) return {};
   return {
     before: [
-      { word: 'quiet', why: 'waiting until the server is idle', handler: waitForIdleServerHandler, ...forGuests },
+      { word: 'quiet', why: 'waiting until the server is idle', handler: waitForIdleStorageServerHandler, ...forGuests },
       ...(dependants.length === 0
         ? []
         : [
@@ -90,11 +91,11 @@ function planServerSteps(
               dependants,
             },
           ]),
-      { word: 'close', why: 'taking the server offline so that no new jobs start', handler: takeServerOfflineHandler },
+      { word: 'close', why: 'taking the server offline so that no new jobs start', handler: takeStorageServerOfflineHandler },
     ],
     afterUpgrade:
       kind === 'omv' ? [{ word: 'settings', why: 'applying the settings that the upgrade changed', handler: applyOmvSettingsHandler }] : [],
-    afterRestart: [{ word: 'open', why: `bringing ${machine.name} back online`, handler: bringServerOnlineHandler }],
+    afterRestart: [{ word: 'open', why: `bringing ${machine.name} back online`, handler: bringStorageServerOnlineHandler }],
     afterVerification:
       dependants.length === 0
         ? []
@@ -109,7 +110,7 @@ function planServerSteps(
   };
 }
 
-export const machinesStage: MachineStage = {
+export const machinePatchingStage: MachinePatchStage = {
   ...createOsPatchingStage(name, steps, selectMachinesToPatch, (machine, inspection, guestsWithDisks, config) => {
     const { kind, wave } = findMachineConfig(config, getMachineId(machine)) ?? {};
     return {
@@ -124,7 +125,7 @@ export const machinesStage: MachineStage = {
     const startIndex = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
     if (undo === undefined || startIndex === -1) return undo;
     const bringOnline = {
-      ...createMachineStep(name, step.node, 'open', bringServerOnlineHandler, 'the server was offline when its snapshot was taken'),
+      ...createMachineStep(name, step.node, 'open', bringStorageServerOnlineHandler, 'the server was offline when its snapshot was taken'),
       ...(step.guest === undefined ? {} : { guest: step.guest }),
     };
     return { ...undo, steps: [...undo.steps.slice(0, startIndex + 1), bringOnline, ...undo.steps.slice(startIndex + 1)] };

@@ -4,24 +4,29 @@ import { getGuestCleanUpMode, getMaxBackupAgeMs } from '../../config/machine-set
 import type { Config } from '../../config/schema.ts';
 import { createBackupChecker } from '../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
-import { guestToMachineIdentity, listStorageConsumers, providesQuorumVote } from '../../gates/dependencies.ts';
+import { guestToMachineIdentity, listGuestsUsingMachineStorage, providesQuorumVote } from '../../gates/dependencies.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
-import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
-import { catchAsSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import { summarizePendingUpdates, inspectMachine, type MachineInspection } from './inspect-machine.ts';
-import { getMachineHost, getMachineId, type MachineToPatch } from './machine.ts';
-import { splitOwnAndDisputedAddresses, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
+import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from './machine.ts';
+import { splitUniqueAndDuplicateAddresses, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
 import { readRestartReasons } from './restart-due.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
-import { getMachineRecoveryTarget } from './verification/recovery-target.ts';
+import { buildMachineFinalHealthProbe } from './verification/recovery-target.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
-import { sortMachinesByWave, isHaManagedContainer, planMachinePatching, type ExtraMachineSteps } from './plan-machine.ts';
+import {
+  sortMachinesInPatchOrder,
+  isHaManagedContainer,
+  planMachinePatching,
+  type StageSpecificPatchStepsByPhase,
+} from './plan-machine.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -53,7 +58,7 @@ export async function inspectMachineOrSkip(
   runtime: Runtime,
   stop?: AbortSignal,
 ): Promise<MachineInspection> {
-  const inspection = await catchAsSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, runtime, stop));
+  const inspection = await runOrReturnSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, runtime, stop));
   return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
 }
 
@@ -78,7 +83,7 @@ export function createOsPatchingStage(
     guestsWithDisks: readonly GuestFacts[],
     config: Config,
   ) => StageSpecifics,
-): MachineStage {
+): MachinePatchStage {
   const select = (config: Config, cluster: ClusterState) => skipGuestsWithoutBackup(selectAll(config, cluster), config, cluster);
   return {
     name,
@@ -94,7 +99,7 @@ export function createOsPatchingStage(
             ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
             ...getMachineId(machine),
           };
-          return [{ on: getMachineHost(machine, cluster, runtime.config), refresh, step }];
+          return [{ on: getMachineConnectionTarget(machine, cluster, runtime.config), refresh, step }];
         },
       );
     },
@@ -115,7 +120,7 @@ export function createOsPatchingStage(
       }),
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
     undo: (step, failure, context) => planGuestRollback(step, failure, context, steps),
-    recoveryTarget: getMachineRecoveryTarget,
+    recoveryTarget: buildMachineFinalHealthProbe,
     afterFailure: describeKeptGuestSnapshot,
     readRestartReasons,
   };
@@ -144,7 +149,7 @@ function skipGuestsWithoutBackup({ machines, left }: MachinePatchSelection, conf
 
 interface StageSpecifics {
   readonly wave: number | undefined;
-  readonly steps?: ExtraMachineSteps;
+  readonly steps?: StageSpecificPatchStepsByPhase;
   /**
    * Whether guests that have disks on this machine may be shut down while the machine is patched. The field is absent for a stage that
    * never shuts such guests down.
@@ -175,7 +180,7 @@ async function planStage(
   const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? [inspection.proxy] : []));
   const planOne = (machine: MachineToPatch, inspection: PatchableMachineInspection): PlannedMachine | SkipReason => {
     const identity = identities.get(machine) ?? inspection.identity;
-    const claims = splitOwnAndDisputedAddresses(
+    const claims = splitUniqueAndDuplicateAddresses(
       identity,
       [...identities.values()].filter((other) => other !== identity),
     );
@@ -222,11 +227,11 @@ async function planStage(
   for (const { machine, inspection } of inspected) {
     const subject = machine.title;
     const plan =
-      inspection.kind === 'skipped' ? inspection.reason : await catchAsSkipReason(subject, runtime, () => planOne(machine, inspection));
+      inspection.kind === 'skipped' ? inspection.reason : await runOrReturnSkipReason(subject, runtime, () => planOne(machine, inspection));
     if ('why' in plan) skipped.push({ subject, ...plan });
     else machines.push(plan);
   }
-  return { machines: sortMachinesByWave(machines), left: skipped };
+  return { machines: sortMachinesInPatchOrder(machines), left: skipped };
 }
 
 /**
@@ -256,7 +261,7 @@ function findHostedDisksObstacle(
   if (stopsGuests === undefined) return { why, lift: `move its configuration entry from guests.patch to machines, and ${allow}` };
   if (!stopsGuests) return { why, lift: `${allow}, or patch the machine by hand` };
   for (const guest of guests) {
-    const consumers = listStorageConsumers(guestToMachineIdentity(guest), cluster).map(formatGuestTitle);
+    const consumers = listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).map(formatGuestTitle);
     if (consumers.length > 0)
       return {
         why: `this machine stores the disks of ${formatGuestTitle(guest)}, which in turn serves the disks of ${formatGuestList(consumers)}`,

@@ -2,8 +2,8 @@
 import { listSshMachines, getMachineSshTarget, type MachineId } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import {
-  listServedStorages,
-  listStorageConsumers,
+  listStoragesServedByMachine,
+  listGuestsUsingMachineStorage,
   hostRefersToMachine,
   type MachineIdentity,
   type StorageTopology,
@@ -42,7 +42,7 @@ export function excludeOtherMachinesAddresses(
   return claimed.filter((address) => address === configured || !taken.has(address));
 }
 
-export function splitOwnAndDisputedAddresses(
+export function splitUniqueAndDuplicateAddresses(
   machine: Pick<MachineNetworkIdentity, 'addresses'>,
   others: readonly Pick<MachineNetworkIdentity, 'name' | 'addresses'>[],
 ): MachineAddressOwnership {
@@ -67,13 +67,13 @@ export function findMachineDependents(
   return {
     sharedServices: [
       ...(machine.isDnsServer ? ['it is a DNS server'] : []),
-      ...listServedStorages(machine, cluster).map((storage) => `it serves storage ${storage}`),
+      ...listStoragesServedByMachine(machine, cluster).map((storage) => `it serves storage ${storage}`),
       ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), machine)) ? ['it is the apt proxy of other machines'] : []),
       ...(Object.values(receivers).some((receiver) => hostRefersToMachine(getReceiverHost(receiver), machine))
         ? ['notifications are sent through it']
         : []),
     ],
-    guestsWithDisks: listStorageConsumers(machine, cluster),
+    guestsWithDisks: listGuestsUsingMachineStorage(machine, cluster),
   };
 }
 

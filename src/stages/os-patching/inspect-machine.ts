@@ -21,8 +21,8 @@ import {
   uptimeQuery,
 } from '../../clients/linux/host.ts';
 import {
-  applianceMarkerFilesQuery,
-  detectAppliance,
+  applianceDetectionFilesQuery,
+  detectVendorApplianceName,
   kernelAndRebootPackageInstallTimesQuery,
   kernelPackagesQuery,
   listeningPortsQuery,
@@ -46,16 +46,22 @@ import {
   countSecurityUpdates,
   emptyPackageSet,
   type PackageSet,
-  findUnexpectedRemovals,
+  findUnexpectedPackageRemovals,
 } from '../../model/packages/package-set.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import type { FileSystemFacts, HoldFacts } from '../../model/cluster/node.ts';
+import type { FileSystemFacts, HoldFileContents } from '../../model/cluster/node.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { getEffectiveMachineConfig, getMachineHost, appliancesByKind, type MachineToPatch, type Appliance } from './machine.ts';
+import {
+  getEffectiveMachineConfig,
+  getMachineConnectionTarget,
+  applianceProductsByMachineKind,
+  type MachineToPatch,
+  type ApplianceProduct,
+} from './machine.ts';
 import type { MachineNetworkIdentity } from './dependents.ts';
 import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
@@ -113,7 +119,7 @@ export async function inspectMachine(
 ): Promise<MachineInspection> {
   const { guest } = machine;
   if (guest?.config.known === true && guest.config.value.isWindows === true) return skipMachine('it runs Windows', 'use Windows Update');
-  const host = getMachineHost(machine, cluster, config);
+  const host = getMachineConnectionTarget(machine, cluster, config);
   for (let tries = 1; ; tries++) {
     const beganMs = ports.clock.elapsed();
     try {
@@ -148,7 +154,7 @@ async function inspectReachableMachine(
   if (!results.system.known) return skipMachine(`cannot identify the operating system: ${stripHostPrefix(results.system.why, host)}`);
   const system = results.system.value;
   const { guest, product } = machine;
-  const mismatch = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(results.marks, [])));
+  const mismatch = findApplianceMismatch(product, detectVendorApplianceName(system, valueOrDefault(results.marks, [])));
   if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
   const nonApt = nonAptDistributions.find((candidate) => system.family.includes(candidate.family));
   if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
@@ -221,7 +227,7 @@ interface SkipFacts {
   readonly offered: PackageSet['changes'];
   /** The output of `dpkg --audit`, which lists partly installed packages. Empty while another process is still installing them. */
   readonly audit: string;
-  readonly hold: readonly HoldFacts[];
+  readonly hold: readonly HoldFileContents[];
   readonly kernels: readonly string[];
   readonly fileSystems: readonly FileSystemFacts[];
   readonly nowMs: number;
@@ -251,7 +257,7 @@ function findSkipReason(
       why: `the upgrade would switch to a different release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
       lift: 'point the repositories back to the installed release, or upgrade the machine manually',
     };
-  const removed = findUnexpectedRemovals(pending, undefined, allow_removals);
+  const removed = findUnexpectedPackageRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
     return {
       why: `the upgrade would remove ${removed.join(', ')}`,
@@ -266,14 +272,14 @@ function describeRunningInstall(audit: string): string {
 }
 
 /** Returns a reason to skip the machine if the detected product, such as OpenMediaVault, differs from the product in the configuration. */
-function findApplianceMismatch(wanted: Appliance | undefined, detected: string | undefined): SkipReason | undefined {
+function findApplianceMismatch(wanted: ApplianceProduct | undefined, detected: string | undefined): SkipReason | undefined {
   if (wanted?.name === detected) return undefined;
   if (wanted !== undefined)
     return {
       why: `it is ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
       lift: 'correct the kind setting for this machine in the machines section of the configuration',
     };
-  const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === detected) ?? [];
+  const [kind] = Object.entries(applianceProductsByMachineKind).find(([, product]) => product.name === detected) ?? [];
   const lift = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
   return { why: `it runs ${detected ?? ''}, which needs its own update procedure`, lift };
 }
@@ -318,7 +324,7 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
       listeners: listeningPortsQuery,
       addresses: globalIpAddressesQuery,
       settings: aptSettingsQuery,
-      marks: applianceMarkerFilesQuery,
+      marks: applianceDetectionFilesQuery,
       runsSystemd: runsSystemdQuery,
     },
   );

@@ -12,7 +12,7 @@ import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Host } from '../../ports/shell.ts';
-import { getGuestHost } from '../../engine/machines/guest-host.ts';
+import { getGuestCommandTarget } from '../../engine/machines/guest-host.ts';
 
 export interface MachineToPatch {
   /** The name under which steps and reports show the machine. */
@@ -21,24 +21,24 @@ export interface MachineToPatch {
   readonly name: string;
   readonly settings: MachineSettings;
   readonly guest?: GuestFacts;
-  readonly product?: Appliance;
+  readonly product?: ApplianceProduct;
 }
 
 /** An appliance is a system that its vendor updates as a whole. */
-export interface Appliance {
+export interface ApplianceProduct {
   /** The product name as it is detected on the machine, such as `OpenMediaVault`. */
   readonly name: string;
 }
 
 /** Maps the `kind` setting of a configured machine to the product that the machine is expected to run. */
-export const appliancesByKind: Readonly<Partial<Record<MachineConfig['kind'], Appliance>>> = {
+export const applianceProductsByMachineKind: Readonly<Partial<Record<MachineConfig['kind'], ApplianceProduct>>> = {
   pbs: { name: 'Proxmox Backup Server' },
   omv: { name: 'OpenMediaVault' },
 };
 
 export function guestToMachine(guest: GuestFacts, config: Pick<Config, 'guests' | 'machines'>): MachineToPatch {
   const title = formatGuestTitle(guest);
-  const product = appliancesByKind[findMachineConfigByVmid(config, guest.vmid)?.[1].kind ?? 'linux'];
+  const product = applianceProductsByMachineKind[findMachineConfigByVmid(config, guest.vmid)?.[1].kind ?? 'linux'];
   const settings = getMachineSettings(config, { node: title, guest });
   return { title, name: guest.name, guest, settings, ...(product === undefined ? {} : { product }) };
 }
@@ -47,11 +47,15 @@ export function getMachineId({ title: node, guest }: Pick<MachineToPatch, 'title
   return guest === undefined ? { node } : { node, guest: { kind: guest.kind, vmid: guest.vmid } };
 }
 
-export function getMachineHost(machine: MachineToPatch, cluster: Pick<ClusterState, 'nodes' | 'ownNode'>, config: Config): Host {
+export function getMachineConnectionTarget(
+  machine: MachineToPatch,
+  cluster: Pick<ClusterState, 'nodes' | 'ownNode'>,
+  config: Config,
+): Host {
   const { title: name, guest } = machine;
   return guest === undefined
     ? { name, own: false, ...getMachineSshTarget(config, getMachineId(machine)) }
-    : getGuestHost(guest, cluster, config);
+    : getGuestCommandTarget(guest, cluster, config);
 }
 
 export function getEffectiveMachineConfig({ settings }: MachineToPatch, config: Config): Config {

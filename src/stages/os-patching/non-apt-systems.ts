@@ -1,7 +1,7 @@
 /** Describes how systems that do not use apt are inspected and patched. */
 import {
   apkRefreshArgv,
-  apkSimulationQuery,
+  apkUpgradeSimulationQuery,
   apkUpgradeArgv,
   dnfRefreshArgv,
   dnfSecurityUpgradesQuery,
@@ -136,7 +136,7 @@ const alpine: NonAptDistribution = {
   // apk does not record when packages were installed, so `changed` is always empty.
   readPackages: async (hostShell) => {
     const { running, ...results } = await runQueries(hostShell, {
-      pending: apkSimulationQuery,
+      pending: apkUpgradeSimulationQuery,
       fileSystems: posixDiskSpaceQuery,
       running: runningKernelQuery,
     });

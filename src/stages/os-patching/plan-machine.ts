@@ -7,7 +7,7 @@ import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, countSecurityUpdates, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
-import type { DependentGuest, MachineStep } from '../../model/plan/step.ts';
+import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
@@ -44,7 +44,7 @@ export function filterPackagesNeedingRestart(
 }
 
 /** Facts about a machine's installed packages that show whether it needs a restart. */
-export interface PackageRestartFacts {
+export interface RestartRequiredIndicators {
   /** The packages that requested a reboot by creating `/run/reboot-required`. */
   readonly rebootRequiredBy: readonly string[];
   /** The packages that were installed since the last boot. */
@@ -54,7 +54,7 @@ export interface PackageRestartFacts {
 
 /** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
 export function listDueRestartReasons(
-  { rebootRequiredBy, changed, kernels }: PackageRestartFacts,
+  { rebootRequiredBy, changed, kernels }: RestartRequiredIndicators,
   kind: GuestFacts['kind'] | undefined,
 ): readonly string[] {
   const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
@@ -121,19 +121,19 @@ export interface MachinePlanInput {
 }
 
 /** Additional steps that a stage inserts into the standard sequence for patching a machine. */
-export interface ExtraMachineSteps {
+export interface StageSpecificPatchStepsByPhase {
   /** These steps run before anything is changed. */
-  readonly before?: readonly ExtraMachineStep[];
-  readonly afterUpgrade?: readonly ExtraMachineStep[];
-  readonly afterRestart?: readonly ExtraMachineStep[];
-  readonly afterVerification?: readonly ExtraMachineStep[];
+  readonly before?: readonly StageSpecificPatchStep[];
+  readonly afterUpgrade?: readonly StageSpecificPatchStep[];
+  readonly afterRestart?: readonly StageSpecificPatchStep[];
+  readonly afterVerification?: readonly StageSpecificPatchStep[];
 }
 
-export interface ExtraMachineStep {
+export interface StageSpecificPatchStep {
   readonly word: string;
   readonly why: string;
   readonly handler: MachineStepHandler;
-  readonly dependants?: readonly DependentGuest[];
+  readonly dependants?: readonly StorageDependentGuest[];
 }
 
 /** Plans the steps that patch one machine. Returns `undefined` if the machine has no updates to install and needs no restart. */
@@ -155,7 +155,7 @@ export function planMachinePatching(
     wave = needed.length === 0 ? undefined : 0,
   }: MachinePlanInput,
   steps: Readonly<Record<StepWord, MachineStepHandler>>,
-  { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: ExtraMachineSteps = {},
+  { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: StageSpecificPatchStepsByPhase = {},
 ): PlannedMachine | undefined {
   const { guest, title: node, settings } = machine;
   const due = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
@@ -173,7 +173,7 @@ export function planMachinePatching(
       ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
       : []),
   ];
-  const extraStep = ({ word, why, handler, dependants }: ExtraMachineStep): MachineStep => {
+  const extraStep = ({ word, why, handler, dependants }: StageSpecificPatchStep): MachineStep => {
     return {
       ...createMachineStep(stage, node, word, handler, why),
       ...getMachineId(machine),
@@ -253,7 +253,7 @@ export function isHaManagedContainer({ guest }: MachineToPatch): boolean {
 }
 
 /** Sorts machines by wave, the group in which they are patched. Within a wave, machines that others depend on come first. */
-export function sortMachinesByWave(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
+export function sortMachinesInPatchOrder(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const getWave = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
   const getRank = ({ alone }: PlannedMachine): number => (alone === true ? 0 : 1);
   return [...machines].sort((one, other) =>

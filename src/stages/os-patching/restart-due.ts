@@ -14,8 +14,8 @@ import { knownValue } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
-import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
-import { locateMachine } from './steps/define-step.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 
@@ -25,13 +25,17 @@ import { listDueRestartReasons } from './plan-machine.ts';
  * @throws UnreadableStateError, ShellError
  */
 export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
-  await locateMachine(step, context);
+  await refreshMachineConnectionTarget(step, context);
   const hostShell = getHostShell(context, step.node);
   const nonApt = nonAptDistributions.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
   const { rebootRequiredBy, changed, kernels } =
     nonApt === undefined ? await readDpkgFacts(hostShell) : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]) };
   return listDueRestartReasons(
-    { rebootRequiredBy: unwrapOrThrow(rebootRequiredBy), changed: unwrapOrThrow(changed), kernels: unwrapOrThrow(kernels) },
+    {
+      rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
+      changed: unwrapQueryResultOrThrow(changed),
+      kernels: unwrapQueryResultOrThrow(kernels),
+    },
     step.guest?.kind,
   );
 }

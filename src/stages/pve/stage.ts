@@ -1,7 +1,7 @@
 /** Defines the stage that patches the Proxmox VE nodes. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { HostRegistry } from '../../engine/host-registry.ts';
-import type { NodeStage } from '../../engine/runtime.ts';
+import type { NodePatchStage } from '../../engine/runtime.ts';
 import { runPreflightChecks } from './checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';
 import { readQuorumVotes } from './discovery/refresh.ts';
@@ -12,7 +12,7 @@ import { verifyGuestsAfterRun } from './rollout/final-guest-check.ts';
 import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.ts';
 import { planAptRefreshSteps } from './rollout/waves.ts';
 
-export const pveStage: NodeStage = {
+export const pveStage: NodePatchStage = {
   name: 'pve',
   steps: pveStepHandlers,
   discover: discoverCluster,

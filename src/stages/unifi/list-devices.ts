@@ -1,14 +1,14 @@
 /** Lists the devices of the configured UniFi controllers, without changing anything. */
 import { listUnifiControllers, type UnifiControllerConfig } from '../../config/machine-settings.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { ListedDevice, UnreachableController, NetworkDevice } from '../../model/network/network-device.ts';
+import type { NetworkDeviceListRow, UnreachableNetworkController, NetworkDevice } from '../../model/network/network-device.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { discoverUnifiNetwork } from './stage.ts';
 
 export interface UnifiDeviceList {
-  readonly devices: readonly ListedDevice[];
-  readonly silent: readonly UnreachableController[];
+  readonly devices: readonly NetworkDeviceListRow[];
+  readonly silent: readonly UnreachableNetworkController[];
 }
 
 /**
@@ -17,8 +17,8 @@ export interface UnifiDeviceList {
  * @param only If this is set, only the controller with this name is queried.
  */
 export async function listUnifiDevices(runtime: Runtime, cluster: ClusterState, only?: string): Promise<UnifiDeviceList> {
-  const devices: ListedDevice[] = [];
-  const silent: UnreachableController[] = [];
+  const devices: NetworkDeviceListRow[] = [];
+  const silent: UnreachableNetworkController[] = [];
   for (const [controller, settings] of listUnifiControllers(runtime.config)) {
     if (only !== undefined && controller !== only) continue;
     const network = await discoverUnifiNetwork(controller, cluster, runtime);
@@ -33,7 +33,7 @@ function toListedDevice(
   device: NetworkDevice,
   settings: UnifiControllerConfig,
   all: readonly NetworkDevice[],
-): ListedDevice {
+): NetworkDeviceListRow {
   const { mac, name, model, kind, version, newer, startedAtS, seenAtS, condition } = device;
   return {
     controller,

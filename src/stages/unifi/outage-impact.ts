@@ -4,7 +4,7 @@
 import { listRequiredStorages } from '../../gates/dependencies.ts';
 import { isKnownToBeRunning, formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { filterAddressesInNetwork } from '../../model/network/address.ts';
-import { listUplinkChain } from '../../model/network/network-device.ts';
+import { listUpstreamDevices } from '../../model/network/network-device.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkTopology, NodeNetworkLinks } from './topology.ts';
@@ -32,7 +32,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
   const { nodes, devices, wired } = network;
   // The controller lists no clients for a device that it has lost contact with, so any machine may be connected through such a device.
   const isAway = devices.find(({ mac }) => mac === device)?.condition.is === 'away';
-  const carriesTraffic = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
+  const carriesTraffic = isAway || wired.some(({ at }) => at === device || listUpstreamDevices(at, devices).includes(device));
   if (!carriesTraffic) return { nodes: [] };
   if (!nodes.known)
     return {
@@ -50,7 +50,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
     const uplink = wired.find((client) => client.mac === mac)?.at;
     if (uplink === undefined) return otherNetwork;
     if (uplink === device) return `alone ${mac ?? ''}`;
-    const path = [uplink, ...listUplinkChain(uplink, devices)];
+    const path = [uplink, ...listUpstreamDevices(uplink, devices)];
     const position = path.indexOf(device);
     return position === -1 ? gatewaySide : (path[position - 1] ?? gatewaySide);
   };

@@ -1,19 +1,19 @@
 /**
  * This stage updates UniFi devices one at a time. It starts with the devices that no other device depends on and ends with the controller.
  */
-import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
+import { WebServiceError, webServiceErrorToSkipReason } from '../../clients/core/web-service.ts';
 import { assertUnifiSiteWritable } from './clients/site-api.ts';
 import { listUnifiControllers, type UnifiControllerConfig } from '../../config/machine-settings.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import { sortDownstreamFirst, type NetworkDevice } from '../../model/network/network-device.ts';
+import { sortDevicesDownstreamFirst, type NetworkDevice } from '../../model/network/network-device.ts';
 import { noUpdatesSkipReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../model/plan/step.ts';
 import type { RunContext } from '../../engine/run-context.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { catchAsSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { assessDeviceOutage } from './outage-impact.ts';
 import { readNetworkTopology, getUnifiControllerSession, type NetworkTopology } from './topology.ts';
 import { backUpUnifiControllerHandler, waitForIdleNetworkHandler } from './steps/before-restart.ts';
@@ -38,7 +38,7 @@ export async function discoverUnifiNetwork(
     await assertUnifiSiteWritable(session);
     return await readNetworkTopology(session, cluster, runtime);
   } catch (error) {
-    if (error instanceof WebServiceError) return serviceErrorToSkipReason(error);
+    if (error instanceof WebServiceError) return webServiceErrorToSkipReason(error);
     throw error;
   }
 }
@@ -54,15 +54,15 @@ async function planController(
   const wanted: NetworkDevice[] = [];
   for (const [mac, title] of Object.entries(settings.devices)) {
     const device = network.devices.find((candidate) => candidate.mac === mac);
-    const reason = await catchAsSkipReason(title, runtime, () =>
+    const reason = await runOrReturnSkipReason(title, runtime, () =>
       getDeviceSkipReason(controller, title, device, settings, network, cluster, runtime),
     );
     if (reason !== undefined) skipped.push({ subject: title, ...reason });
     else if (device !== undefined) wanted.push({ ...device, name: title });
   }
   const machines: PlannedMachine[] = [];
-  for (const device of sortDownstreamFirst(wanted, network.devices)) {
-    const planned = await catchAsSkipReason(device.name, runtime, () => planDevice(controller, settings, device, network, cluster));
+  for (const device of sortDevicesDownstreamFirst(wanted, network.devices)) {
+    const planned = await runOrReturnSkipReason(device.name, runtime, () => planDevice(controller, settings, device, network, cluster));
     if ('why' in planned) skipped.push({ subject: device.name, ...planned });
     else machines.push(planned);
   }
@@ -185,13 +185,13 @@ function toMachineCondition(machine: string, { newer, version, startedAtS }: Net
   };
 }
 
-export const unifiStage: MachineStage = {
+export const unifiStage: MachinePatchStage = {
   name,
   steps,
   plan: async (runtime, cluster) => {
     const plans = await Promise.all(
       listUnifiControllers(runtime.config).map(async ([controller, settings]): Promise<StagePlan> => {
-        const plan = await catchAsSkipReason(controller, runtime, async () => {
+        const plan = await runOrReturnSkipReason(controller, runtime, async () => {
           const network = await discoverUnifiNetwork(controller, cluster, runtime);
           return 'why' in network ? network : planController(controller, settings, network, cluster, runtime);
         });
@@ -204,7 +204,7 @@ export const unifiStage: MachineStage = {
   listConfiguredMachines: (config) => listUnifiControllers(config).flatMap(([, { devices }]) => Object.values(devices)),
   readPatchStatus: async (runtime, cluster) => {
     const statuses = listUnifiControllers(runtime.config).map(async ([controller, settings]): Promise<readonly MachinePatchStatus[]> => {
-      const network = await catchAsSkipReason(controller, runtime, () => discoverUnifiNetwork(controller, cluster, runtime));
+      const network = await runOrReturnSkipReason(controller, runtime, () => discoverUnifiNetwork(controller, cluster, runtime));
       if ('why' in network) return [];
       return network.devices.flatMap((device) => {
         const machine = settings.devices[device.mac];

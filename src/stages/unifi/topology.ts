@@ -1,11 +1,11 @@
 /** Reads a controller's devices and finds out where the cluster's nodes are plugged in. */
-import { buildNodeHost } from '../../clients/core/command.ts';
+import { buildNodeConnectionTarget } from '../../clients/core/command.ts';
 import { cephNetworksQuery } from '../../clients/proxmox/ceph-config.ts';
 import { corosyncMembersQuery } from '../../clients/proxmox/cluster/corosync-config.ts';
 import { connectedCorosyncLinkIdsQuery, networkInterfacesQuery, type NetworkInterface } from '../../clients/linux/network.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { listUnifiControllers } from '../../config/machine-settings.ts';
-import type { NetworkDevice, WiredClient } from '../../model/network/network-device.ts';
+import type { NetworkDevice, WiredNetworkClient } from '../../model/network/network-device.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError } from '../../ports/shell.ts';
@@ -15,7 +15,7 @@ import { fetchUnifiDevices, fetchWiredClients } from './clients/site-api.ts';
 
 export interface NetworkTopology {
   readonly devices: readonly NetworkDevice[];
-  readonly wired: readonly WiredClient[];
+  readonly wired: readonly WiredNetworkClient[];
   readonly nodes: QueryResult<readonly NodeNetworkLinks[]>;
   /** The networks that Ceph uses. Empty if the cluster has no Ceph. */
   readonly cephNetworks: readonly string[];
@@ -54,7 +54,7 @@ async function readNodeCabling(
   { ports: { shell } }: Pick<Runtime, 'ports'>,
 ): Promise<QueryResult<readonly NodeNetworkLinks[]>> {
   const queries = nodes.map(async ({ name, address }) => {
-    const host = buildNodeHost({ name, address }, ownNode);
+    const host = buildNodeConnectionTarget({ name, address }, ownNode);
     return { name, address, ...(await runQueries({ shell, host }, cablingQueries)) };
   });
   const settled = await Promise.allSettled(queries);

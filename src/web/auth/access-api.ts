@@ -1,7 +1,7 @@
 /** Queries the Proxmox VE API for the permissions of the account that a login ticket belongs to. */
 import { z } from 'zod';
-import { lenientBoolean, lenientNumber } from '../../clients/core/lenient-json.ts';
-import { HttpRequestError, type Http, type HttpResponse } from '../../ports/http.ts';
+import { lenientBooleanSchema, lenientNumberSchema } from '../../clients/core/lenient-json.ts';
+import { HttpRequestError, type HttpClient, type HttpResponse } from '../../ports/http.ts';
 import type { PvePermissionsByPath } from './permissions.ts';
 import { formatPveTicketCookieHeader } from './ticket.ts';
 
@@ -12,8 +12,8 @@ const timeoutMs = 10_000;
 /** The size limit is generous, because the list of an account's permissions takes about 1 KB for each guest that is in a pool. */
 const maxResponseLength = 16 * 1024 * 1024;
 
-const dumpSchema = z.object({ data: z.record(z.string(), z.record(z.string(), lenientBoolean)) });
-const guestsSchema = z.object({ data: z.array(z.object({ vmid: lenientNumber })) });
+const dumpSchema = z.object({ data: z.record(z.string(), z.record(z.string(), lenientBooleanSchema)) });
+const guestsSchema = z.object({ data: z.array(z.object({ vmid: lenientNumberSchema })) });
 
 export class TicketRejectedError extends Error {
   override readonly name = 'TicketRejectedError';
@@ -35,7 +35,7 @@ export interface PveAccessApi {
  *
  * @param clientAddress - The browser's address, which Proxmox VE logs with failed logins.
  */
-export function createPveAccessApi(http: Http, ticket: string, clientAddress: string, origin: string = localApi): PveAccessApi {
+export function createPveAccessApi(http: HttpClient, ticket: string, clientAddress: string, origin: string = localApi): PveAccessApi {
   async function send(path: string): Promise<HttpResponse> {
     try {
       return await http.send({

@@ -4,7 +4,7 @@
  */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
-import type { Http } from '../../ports/http.ts';
+import type { HttpClient } from '../../ports/http.ts';
 import { PveApiUnavailableError, createPveAccessApi, TicketRejectedError, type PveAccessApi } from './access-api.ts';
 import { resolvePermissions, type AccountPermissions } from './permissions.ts';
 import { parsePveTicket } from './ticket.ts';
@@ -27,7 +27,7 @@ export type LoginResult =
 export type ClusterResourceLoader = () => Promise<ClusterResources | { readonly unavailable: string }>;
 
 interface LoginPorts {
-  readonly http: Http;
+  readonly http: HttpClient;
   readonly clock: Pick<Clock, 'now'>;
   /** Overrides the address of the Proxmox VE API. Only tests set this. */
   readonly api?: string;

@@ -84,9 +84,9 @@ export function mayAuditGuest(permissions: AccountPermissions, vmid: number): bo
  * How much of the cluster an account may see. Logs, findings and error messages are only shown with `full` visibility, because their free
  * text can mention any machine.
  */
-export type ClusterVisibility = 'full' | 'partial' | 'none';
+export type AccountClusterVisibility = 'full' | 'partial' | 'none';
 
-export function getClusterVisibility(permissions: AccountPermissions): ClusterVisibility {
+export function getClusterVisibility(permissions: AccountPermissions): AccountClusterVisibility {
   if (permissions.everyNode.includes('Sys.Audit') && permissions.everyGuest.includes('VM.Audit')) return 'full';
   const seesNode = [...permissions.nodes.keys()].some((node) => mayAuditNode(permissions, node));
   const seesGuest = [...permissions.guests.keys()].some((vmid) => mayAuditGuest(permissions, vmid));

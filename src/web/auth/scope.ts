@@ -24,7 +24,7 @@ export type PermissionScope =
 export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope {
   if (plan === undefined) return 'cluster';
   const { tracks, machines = [] } = plan;
-  const patchedGuests = machines.flatMap((machine) => findPatchedGuest(machine) ?? []);
+  const patchedGuests = machines.flatMap((machine) => findGuestOfMachinePlan(machine) ?? []);
   // Backup servers, network devices and certificates have no ACL path in Proxmox VE, and the whole cluster may depend on them.
   if (patchedGuests.length < machines.length) return 'cluster';
   // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.
@@ -48,6 +48,6 @@ export function getRunPermissionScope(
 }
 
 /** Returns the type and VMID of a planned machine if it is a guest, and `undefined` otherwise. */
-export function findPatchedGuest({ steps }: MachinePlan): PatchedGuest | undefined {
+export function findGuestOfMachinePlan({ steps }: MachinePlan): PatchedGuest | undefined {
   return steps.find(({ guest }) => guest !== undefined)?.guest;
 }

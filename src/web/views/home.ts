@@ -3,7 +3,7 @@ import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
-import { describeWhatPauseWaitsFor } from '../../model/run/pause.ts';
+import { describePauseWaitCondition } from '../../model/run/pause.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import { formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
@@ -14,18 +14,18 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import {
-  formatExpectedEnd,
+  formatEstimatedRunEndTime,
   formatMigrationProgress,
   computeRunProgress,
-  formatCurrentActivity,
+  formatCurrentRunActivity,
   type RunProgress,
 } from '../../report/status/progress.ts';
-import { listGuestsDown, formatRunHeadline, formatRunOutcome, formatQuorumStatus } from '../../report/status/results.ts';
+import { listGuestsStoppedByRun, formatRunHeadline, formatRunOutcome, formatQuorumStatus } from '../../report/status/results.ts';
 import { formatInterruptedRunHeadline } from '../../report/status/status.ts';
 import { formatRunLogLines } from '../../logging/run-log.ts';
 import { isRunOver, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
 import { createButton, renderButtons, createCancelButton, type WebUiUser } from './buttons.ts';
-import type { WebUiViewData, WebUiRunData } from '../page-data.ts';
+import type { WebUiViewData, WebUiLatestRunWithHistory } from '../page-data.ts';
 import { renderMachineList } from './machine-list.ts';
 import { renderPlanRequestNotice, groupBlockingFindings } from './plan.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
@@ -51,7 +51,7 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser): Home
 }
 
 /** These sections change only when the journal does, so they are rendered once and shared by all connected browsers. */
-const renderedSectionsCache = new WeakMap<WebUiRunData['recentEntries'], Pick<HomePageSections, 'machines' | 'events'>>();
+const renderedSectionsCache = new WeakMap<WebUiLatestRunWithHistory['recentEntries'], Pick<HomePageSections, 'machines' | 'events'>>();
 
 type Tone = 'good' | 'live' | 'warn' | 'bad';
 
@@ -68,7 +68,7 @@ function renderSummary(...all: readonly SummaryItem[]): SafeHtml {
   </dl>`;
 }
 
-function renderRun(displayedRun: WebUiRunData, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
+function renderRun(displayedRun: WebUiLatestRunWithHistory, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { state } = displayedRun;
   if (isRunOver(state)) return renderEndedRun(state, data, viewer);
   if (state.phase === 'paused' && state.paused !== undefined) return renderPausedRun(state, state.paused, viewer);
@@ -83,7 +83,7 @@ function summarizeDowntime(state: RunState): SummaryItem {
     if (step.kind === 'rejoin' && state.phase === 'paused') return [`${step.node} (down or not healthy yet)`];
     return step.kind === 'reboot' ? [step.node] : [];
   });
-  const guests = listGuestsDown(state);
+  const guests = listGuestsStoppedByRun(state);
   const all = [...nodes, ...guests];
   if (all.length === 0) return ['Down now', 'nothing'];
   if (all.length <= maxListedNames) return ['Down now', all.join(', ')];
@@ -92,7 +92,7 @@ function summarizeDowntime(state: RunState): SummaryItem {
 
 function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[]): SummaryItem {
   const question = 'Action needed';
-  if (describeWhatPauseWaitsFor(code) !== 'you') return [question, 'none', `the run is waiting for ${describeWhatPauseWaitsFor(code)}`];
+  if (describePauseWaitCondition(code) !== 'you') return [question, 'none', `the run is waiting for ${describePauseWaitCondition(code)}`];
   const quorum = votes === undefined ? 'the run stays paused until you resume it' : `quorum: ${formatQuorumStatus(votes)}`;
   const isLost = votes !== undefined && votes.present < votes.needed;
   return [question, isLost || down.length > 0 ? 'now' : 'yes, but not urgent', quorum];
@@ -101,9 +101,9 @@ function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[
 function renderPausedRun(state: RunState, pause: RecordedPause, viewer: WebUiUser): SafeHtml {
   const { run, cluster } = state;
   const { what, seen: data, next, atMs, by, code } = pause;
-  const needsUser = describeWhatPauseWaitsFor(code) === 'you';
+  const needsUser = describePauseWaitCondition(code) === 'you';
   return markup`${needsUser ? renderBadge('bad', 'action needed', cluster) : renderBadge('warn', 'paused', cluster)}
-    ${renderSummary(summarizeDowntime(state), summarizeUrgency(pause, listGuestsDown(state)))}
+    ${renderSummary(summarizeDowntime(state), summarizeUrgency(pause, listGuestsStoppedByRun(state)))}
     <h1>${toSentence(what, state)}</h1>
     <p>${toSentence(data, state)}</p>
     <p class="do">${toSentence(next, state)}</p>
@@ -126,7 +126,7 @@ function renderInterruptedRun(state: RunState, { nowMs }: WebUiViewData, viewer:
       <h1>${node} is back from its reboot</h1>
       <p>The run continues in a moment.</p>`;
   return markup`${renderBadge('bad', 'interrupted', cluster)}
-    ${renderSummary(summarizeDowntime(state), ['Action needed', listGuestsDown(state).length === 0 ? 'yes, but not urgent' : 'now', 'the proxroll service is not running'])}
+    ${renderSummary(summarizeDowntime(state), ['Action needed', listGuestsStoppedByRun(state).length === 0 ? 'yes, but not urgent' : 'now', 'the proxroll service is not running'])}
     <h1>The run was ${formatInterruptedRunHeadline(state)}</h1>
     <p>${capitalizeSentence(formatMachinesDone(state))}. Resume the run to continue where it stopped.</p>
     ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isPrimary: true }), createCancelButton(state))}`;
@@ -134,7 +134,7 @@ function renderInterruptedRun(state: RunState, { nowMs }: WebUiViewData, viewer:
 
 const rebootGraceMs = 15 * 60_000;
 
-function renderActiveRun(displayedRun: WebUiRunData, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
+function renderActiveRun(displayedRun: WebUiLatestRunWithHistory, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { state } = displayedRun;
   const { nowMs } = data;
   const rows = buildMachineStatusRows(state);
@@ -147,8 +147,8 @@ function renderActiveRun(displayedRun: WebUiRunData, data: WebUiViewData, viewer
     ${renderSummary(summarizeDowntime(state), ['Action needed', 'none'])}
     <h1>${capitalizeSentence(formatRunOutcome(state))}</h1>
     <progress max="${Math.max(1, progress.steps)}" value="${progress.stepsDone}" aria-label="Steps done"></progress>
-    <p>${toSentence(formatCurrentActivity(state, nowMs), state)}</p>
-    <p class="soft">${rows.length === 0 ? emptyHtml : [formatExpectedEnd(progress), ...formatMigrationProgress(progress)].map((text) => markup`${capitalizeSentence(text)}. `)}</p>
+    <p>${toSentence(formatCurrentRunActivity(state, nowMs), state)}</p>
+    <p class="soft">${rows.length === 0 ? emptyHtml : [formatEstimatedRunEndTime(progress), ...formatMigrationProgress(progress)].map((text) => markup`${capitalizeSentence(text)}. `)}</p>
     ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${request.by === undefined ? emptyHtml : markup` (requested by ${request.by})`}.</p>`}
     ${renderOwnRebootNotice(state, rows)}${renderOtherNodeLinks(data)}
     ${request?.wish === 'cancel' ? emptyHtml : renderButtons(viewer, ...(request === undefined ? [createButton('pause', `Pause after ${after}`, { run })] : []), createCancelButton(state))}`;
@@ -161,10 +161,10 @@ function findPendingControlRequest({ rootFacts }: WebUiViewData, { beganAtMs, re
 
 /** Estimating the end time is the slowest part of rendering, and the estimate barely changes between two events. */
 const progressTtlMs = 10_000;
-const progressCache = new WeakMap<WebUiRunData['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
+const progressCache = new WeakMap<WebUiLatestRunWithHistory['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
 
 function getCachedProgress(
-  { state, earlierRuns, recentEntries }: WebUiRunData,
+  { state, earlierRuns, recentEntries }: WebUiLatestRunWithHistory,
   rows: readonly MachineStatusRow[],
   nowMs: number,
 ): RunProgress {
@@ -276,7 +276,7 @@ function toSentence(text: string, { plan }: RunState): string {
   );
 }
 
-function renderEvents({ recentEntries, state }: WebUiRunData): SafeHtml {
+function renderEvents({ recentEntries, state }: WebUiLatestRunWithHistory): SafeHtml {
   const lines = recentEntries
     .flatMap(({ event, at }) => formatRunLogLines(event, state).map(({ level, text }) => ({ level, text, at })))
     .reverse();

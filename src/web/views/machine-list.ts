@@ -3,7 +3,7 @@ import { formatDuration } from '../../model/text/format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
-import { chooseMachineNoun, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
+import { chooseNodeOrMachineLabel, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 
@@ -14,7 +14,7 @@ export function renderMachineList(state: RunState): SafeHtml {
   const rows = buildMachineStatusRows(state);
   if (rows.length === 0) return emptyHtml;
   const limit = isRunOver(state) ? maxUnfolded.over : maxUnfolded.underWay;
-  return markup`<h2>${capitalizeSentence(chooseMachineNoun(rows))}s</h2>
+  return markup`<h2>${capitalizeSentence(chooseNodeOrMachineLabel(rows))}s</h2>
     <ol class="machines">
       ${groupSimilarRows(rows).map((group) => (group.length > limit ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
     </ol>

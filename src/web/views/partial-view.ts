@@ -7,20 +7,20 @@
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { countSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
-import { describeWhatPauseWaitsFor } from '../../model/run/pause.ts';
+import { describePauseWaitCondition } from '../../model/run/pause.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { listGuestsDown, formatStepName } from '../../report/status/results.ts';
+import { listGuestsStoppedByRun, formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import { createButton, renderButtons, createCancelButton, createStartButton, type WebUiUser } from './buttons.ts';
 import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
 import type { HomePageSections } from './home.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/permissions.ts';
 import { isPlanOutdated, renderPlanRequestNotice } from './plan.ts';
-import { findPatchedGuest } from '../auth/scope.ts';
+import { findGuestOfMachinePlan } from '../auth/scope.ts';
 
 const notice = markup`<p class="note warn">You see only the nodes and guests that you may audit. Logs, warnings and reasons are hidden: they need
   Sys.Audit on every node and VM.Audit on every guest.</p>`;
@@ -62,7 +62,7 @@ export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser)
 /** Describes the phase of a run. It says "ended" rather than "succeeded", because machines that failed may be hidden from this account. */
 export function describeRunPhase({ phase, paused }: RunState): string {
   if (phase === 'paused')
-    return `The run is paused${paused === undefined || describeWhatPauseWaitsFor(paused.code) === 'you' ? '' : ' until the next window'}`;
+    return `The run is paused${paused === undefined || describePauseWaitCondition(paused.code) === 'you' ? '' : ' until the next window'}`;
   return { running: 'A run is in progress', finished: 'The run has ended', abandoned: 'The run was cancelled' }[phase];
 }
 
@@ -118,7 +118,7 @@ function renderPlanMachines({ tracks, machines = [] }: Plan, permissions: Accoun
     ])
     .filter(({ vmid }) => mayAuditGuest(permissions, vmid));
   const patched = machines.flatMap((machine) => {
-    const guest = findPatchedGuest(machine);
+    const guest = findGuestOfMachinePlan(machine);
     if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
     return { name: machine.node, text: machine.set === undefined ? 'is updated' : countPackages(machine.set) };
   });
@@ -152,7 +152,7 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
   const nodes = rows.filter(({ node }) => (plannedNodes.has(node) || permissions.nodes.has(node)) && mayAuditNode(permissions, node));
   const auditable = new Set(
     state.plan?.machines?.flatMap((machine) => {
-      const guest = findPatchedGuest(machine);
+      const guest = findGuestOfMachinePlan(machine);
       return guest !== undefined && mayAuditGuest(permissions, guest.vmid) ? machine.node : [];
     }),
   );
@@ -176,7 +176,7 @@ function listMovedGuests(state: RunState, permissions: AccountPermissions): read
     .filter(([vmid]) => mayAuditGuest(permissions, vmid))
     .map(([vmid, name]): Line => {
       const changes = state.loans.filter((change) => 'vmid' in change && change.vmid === vmid);
-      if (listGuestsDown({ ...state, loans: changes }).length > 0) return { name, text: 'is down', status: 'left' };
+      if (listGuestsStoppedByRun({ ...state, loans: changes }).length > 0) return { name, text: 'is down', status: 'left' };
       if (state.guests.some((move) => move.vmid === vmid && move.end === 'under-way'))
         return { name, text: 'is being moved, stopped or started', status: 'working' };
       return { name, text: changes.length > 0 ? 'has not been restored yet' : 'was moved or restarted' };

@@ -2,7 +2,7 @@
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { diffPlans } from '../../model/plan/plan-facts.ts';
-import { isEmptyPlan, isUpToDate, type Plan } from '../../model/plan/plan.ts';
+import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDateTime, formatRoundedMinutes, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../report/estimates/estimates.ts';
@@ -121,7 +121,7 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
 
 function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { tracks, machines = [] } = plan;
-  const left = plan.left.filter((skipped) => !isUpToDate(skipped));
+  const left = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}

@@ -5,7 +5,7 @@ import { open, readlink, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { createFileStore } from '../../../src/adapters/files/file-store.ts';
+import { createFileStateStore } from '../../../src/adapters/files/file-store.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { DiskFullError } from '../../../src/ports/store.ts';
 import { readRun } from '../../../src/engine/journal/stored-runs.ts';
@@ -19,21 +19,21 @@ const mode = (path: string): string => (statSync(path).mode & 0o777).toString(8)
 
 test('what was appended is read back in order, also by another process later', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await store.append('runs/1/journal.jsonl', 'one\n');
   await store.append('runs/1/journal.jsonl', 'zwei ü\n');
-  assert.equal(await createFileStore(folder).read('runs/1/journal.jsonl'), 'one\nzwei ü\n');
+  assert.equal(await createFileStateStore(folder).read('runs/1/journal.jsonl'), 'one\nzwei ü\n');
 });
 
 test('appends that were not waited for keep their order', async () => {
-  const store = createFileStore(newFolder());
+  const store = createFileStateStore(newFolder());
   await Promise.all([...Array(50).keys()].map((n) => store.append('log', `${n}\n`)));
   assert.equal(await store.read('log'), [...Array(50).keys()].map((n) => `${n}\n`).join(''));
 });
 
 test('a write replaces the whole file and leaves nothing beside it', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await store.write('a/status.json', 'long text');
   await Promise.all([store.write('a/status.json', 'b'), store.write('a/status.json', 'c')]);
   assert.equal(await store.read('a/status.json'), 'c');
@@ -41,7 +41,7 @@ test('a write replaces the whole file and leaves nothing beside it', async () =>
 });
 
 test('a file or folder that is not there reads as undefined and lists as empty', async () => {
-  const store = createFileStore(newFolder());
+  const store = createFileStateStore(newFolder());
   assert.equal(await store.read('none'), undefined);
   assert.deepEqual(await store.list(''), []);
   assert.deepEqual(await store.list('none/at/all'), []);
@@ -49,7 +49,7 @@ test('a file or folder that is not there reads as undefined and lists as empty',
 
 test('names are listed sorted, without what a killed write left behind', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   for (const name of ['b', 'a', 'c']) await store.write(`runs/${name}`, '');
   writeFileSync(join(folder, 'runs/.a.123.tmp'), 'half');
   assert.deepEqual(await store.list('runs'), ['a', 'b', 'c']);
@@ -57,7 +57,7 @@ test('names are listed sorted, without what a killed write left behind', async (
 });
 
 test('remove takes a folder with all below it, and does not mind what is not there', async () => {
-  const store = createFileStore(newFolder());
+  const store = createFileStateStore(newFolder());
   await store.write('runs/1/a', 'x');
   await store.remove('runs/1');
   await store.remove('runs/1');
@@ -67,15 +67,15 @@ test('remove takes a folder with all below it, and does not mind what is not the
 
 test('folders and files are for root alone', async () => {
   const folder = newFolder();
-  await createFileStore(folder).append('runs/1/journal.jsonl', 'x');
-  await createFileStore(folder).write('plan.json', 'x');
+  await createFileStateStore(folder).append('runs/1/journal.jsonl', 'x');
+  await createFileStateStore(folder).write('plan.json', 'x');
   assert.deepEqual([folder, join(folder, 'runs'), join(folder, 'runs/1')].map(mode), ['700', '700', '700']);
   assert.deepEqual([join(folder, 'plan.json'), join(folder, 'runs/1/journal.jsonl')].map(mode), ['600', '600']);
 });
 
 test('what is made below a folder that its group may read must be readable by it, and nothing beside that folder', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await store.write('runs/1/state.json', 'x');
   chmodSync(join(folder, 'runs'), 0o2750);
   await store.append('runs/2/journal.jsonl', 'x');
@@ -89,7 +89,7 @@ test('what is made below a folder that its group may read must be readable by it
 
 for (const path of ['../x', 'a/../../x', '/etc/x', '', '.', 'a//b', 'a/', 'a\0b'])
   test(`the path ${JSON.stringify(path)} is refused`, async () => {
-    const store = createFileStore(newFolder());
+    const store = createFileStateStore(newFolder());
     await assert.rejects(async () => store.read(path), TypeError);
     await assert.rejects(async () => store.write(path, 'x'), TypeError);
     await assert.rejects(async () => store.append(path, 'x'), TypeError);
@@ -110,7 +110,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
   };
   test('an append that does not fit counts for nothing, and one that fits still works', () =>
     withDisk(async (folder) => {
-      const store = createFileStore(folder);
+      const store = createFileStateStore(folder);
       await store.append('journal', 'first\n');
       await assert.rejects(store.append('journal', 'x'.repeat(100_000)), DiskFullError);
       assert.equal(await store.read('journal'), 'first\n');
@@ -119,7 +119,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
     }));
   test('a write that does not fit leaves the old text and no rest', () =>
     withDisk(async (folder) => {
-      const store = createFileStore(folder);
+      const store = createFileStateStore(folder);
       await store.write('plan.json', 'old');
       await assert.rejects(store.write('plan.json', 'x'.repeat(100_000)), DiskFullError);
       assert.equal(await store.read('plan.json'), 'old');
@@ -130,22 +130,22 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
 describe('the lock', () => {
   test("where its file cannot be made, the system's own reason is told", async () =>
     // Not even root can create a file there.
-    assert.rejects(createFileStore('/sys/kernel').lock('run'), ({ code, path }: NodeJS.ErrnoException) => {
+    assert.rejects(createFileStateStore('/sys/kernel').lock('run'), ({ code, path }: NodeJS.ErrnoException) => {
       assert.match(code ?? '', /^(EACCES|EPERM|EROFS)$/);
       assert.equal(path, '/sys/kernel/run.lock');
       return true;
     }));
   test('is busy for everybody else until it is released', async () => {
     const folder = newFolder();
-    const lock = await createFileStore(folder).lock('run');
+    const lock = await createFileStateStore(folder).lock('run');
     assert.ok(lock !== 'busy');
-    assert.equal(await createFileStore(folder).lock('run'), 'busy');
+    assert.equal(await createFileStateStore(folder).lock('run'), 'busy');
     const file = join(folder, 'run.lock');
     assert.throws(() => execFileSync('flock', ['--nonblock', file, 'true']));
-    assert.notEqual(await createFileStore(folder).lock('other'), 'busy');
+    assert.notEqual(await createFileStateStore(folder).lock('other'), 'busy');
     await lock.release();
     execFileSync('flock', ['--nonblock', file, 'true']);
-    assert.notEqual(await createFileStore(folder).lock('run'), 'busy');
+    assert.notEqual(await createFileStateStore(folder).lock('run'), 'busy');
   });
 
   /** Starts another process that takes the lock, prints the outcome and then runs the code in `then`. */
@@ -154,7 +154,7 @@ describe('the lock', () => {
     const file = join(root, `holder-${(made += 1)}.mts`);
     writeFileSync(
       file,
-      `import { createFileStore } from '${module}';\nconst lock = await createFileStore('${folder}').lock('run');\nconsole.log(lock === 'busy' ? 'busy' : 'held');\n${then}\n`,
+      `import { createFileStateStore } from '${module}';\nconst lock = await createFileStateStore('${folder}').lock('run');\nconsole.log(lock === 'busy' ? 'busy' : 'held');\n${then}\n`,
     );
     return spawn(process.execPath, ['--import', 'tsx', file], { stdio: ['ignore', 'pipe', 'inherit'] });
   };
@@ -165,7 +165,7 @@ describe('the lock', () => {
   /** The kernel releases the lock asynchronously, so this retries. */
   const takenSoon = async (folder: string): Promise<void> => {
     for (let tries = 0; tries < 500; tries += 1) {
-      const lock = await createFileStore(folder).lock('run');
+      const lock = await createFileStateStore(folder).lock('run');
       if (lock !== 'busy') return lock.release();
     }
     assert.fail('still busy');
@@ -175,7 +175,7 @@ describe('the lock', () => {
     const folder = newFolder();
     const child = holder(folder, 'setInterval(() => {}, 1000);');
     assert.equal(await firstWord(child), 'held');
-    assert.equal(await createFileStore(folder).lock('run'), 'busy');
+    assert.equal(await createFileStateStore(folder).lock('run'), 'busy');
     const gone = ended(child);
     child.kill('SIGKILL');
     await gone;
@@ -199,7 +199,7 @@ describe('the lock', () => {
     const child = holder(folder, `process.on('SIGTERM', () => {}); process.on('SIGINT', () => {}); setInterval(() => {}, 1000);`);
     assert.equal(await firstWord(child), 'held');
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) for (const pid of descendants(child.pid ?? 0)) process.kill(pid, signal);
-    assert.equal(await createFileStore(folder).lock('run'), 'busy');
+    assert.equal(await createFileStateStore(folder).lock('run'), 'busy');
     const gone = ended(child);
     child.kill('SIGKILL');
     await gone;
@@ -209,7 +209,7 @@ describe('the lock', () => {
     const folder = newFolder();
     const lost: string[] = [];
     const before = new Set(descendants(process.pid));
-    const lock = await createFileStore(folder, (name) => lost.push(name)).lock('run');
+    const lock = await createFileStateStore(folder, (name) => lost.push(name)).lock('run');
     assert.notEqual(lock, 'busy');
     for (const pid of descendants(process.pid)) if (!before.has(pid)) process.kill(pid, 'SIGKILL');
     const clock = createSystemClock();
@@ -220,7 +220,7 @@ describe('the lock', () => {
   test('cannot be taken where no file can be made', async () => {
     const file = join(root, 'a-file');
     writeFileSync(file, '');
-    await assert.rejects(createFileStore(join(file, 'state')).lock('run'), /ENOTDIR/);
+    await assert.rejects(createFileStateStore(join(file, 'state')).lock('run'), /ENOTDIR/);
   });
 });
 
@@ -247,7 +247,7 @@ async function synced(work: () => Promise<void>): Promise<readonly string[]> {
 
 test('what is promised to be on the disk must have been through fsync, and then the folder that has its name', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await store.append('runs/a/journal.jsonl', 'one\n');
   assert.deepEqual(await synced(() => store.append('runs/a/journal.jsonl', 'two\n')), ['8 bytes of journal.jsonl', 'a/']);
   assert.deepEqual(await synced(() => store.write('runs/a/plan.json', '{}\n')), ['3 bytes of .plan.json.tmp', 'a/']);
@@ -259,7 +259,7 @@ test('what is promised to be on the disk must have been through fsync, and then 
 });
 
 test('of a long file its beginning and its end can be read alone', async () => {
-  const store = createFileStore(newFolder());
+  const store = createFileStateStore(newFolder());
   await store.write('long', 'beginning, middle and end');
   assert.equal(await store.readPart('long', 'beginning', 9), 'beginning');
   assert.equal(await store.readPart('long', 'end', 3), 'end');
@@ -269,7 +269,7 @@ test('of a long file its beginning and its end can be read alone', async () => {
 
 test('reports a journal of 3 GB as damaged without reading it', async () => {
   const folder = newFolder();
-  const store = createFileStore(folder);
+  const store = createFileStateStore(folder);
   await store.append('runs/1/journal.jsonl', '');
   truncateSync(join(folder, 'runs/1/journal.jsonl'), 3e9);
   assert.deepEqual(await readRun(store, '1'), { run: '1', readable: false, why: 'it is larger than 256 MiB' });

@@ -3,11 +3,11 @@ import { decode, encode, streamDecode, streamEncode, type Packet } from 'dns-pac
 import { createSocket } from 'node:dgram';
 import { createServer, type AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
-import { createNetworkClient } from '../../../src/adapters/network/tcp-dns-client.ts';
+import { createNetworkProbeClient } from '../../../src/adapters/network/tcp-dns-client.ts';
 import { createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
 import { NetworkProbeError, type DnsQuestion } from '../../../src/ports/net.ts';
 
-const net = createNetworkClient(createSystemRandom());
+const net = createNetworkProbeClient(createSystemRandom());
 
 /** This DNS server knows one name. It never answers for `silent`, and sends a mismatched response for `odd`. */
 function answerTo(question: Packet): Packet | undefined {

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSecretCommand } from '../../../src/adapters/process/secret-command.ts';
+import { readSecretFromCommand } from '../../../src/adapters/process/secret-command.ts';
 
 const shell = (script: string) => ['sh', '-c', script];
 
 test('returns the output unchanged', async () => {
-  assert.equal(await runSecretCommand(['printf', ' tk_1\\n']), ' tk_1\n');
+  assert.equal(await readSecretFromCommand(['printf', ' tk_1\\n']), ' tk_1\n');
 });
 
 test('passes on the environment, in which the command finds its keys', async (t) => {
   process.env['PROXROLL_TEST_KEY_FILE'] = '/root/age.txt';
   t.after(() => delete process.env['PROXROLL_TEST_KEY_FILE']);
-  assert.equal(await runSecretCommand(shell('echo "$PROXROLL_TEST_KEY_FILE $LC_ALL"')), '/root/age.txt C\n');
+  assert.equal(await readSecretFromCommand(shell('echo "$PROXROLL_TEST_KEY_FILE $LC_ALL"')), '/root/age.txt C\n');
 });
 
 test('kills a command that ignores SIGTERM', { timeout: 30_000 }, async () => {
-  await assert.rejects(runSecretCommand(shell("trap '' TERM; exec sleep 40"), 1000), { message: 'no answer within 1 s' });
+  await assert.rejects(readSecretFromCommand(shell("trap '' TERM; exec sleep 40"), 1000), { message: 'no answer within 1 s' });
 });
 
 test('does not use the partial output of a command that exits with 0 on SIGTERM', async () => {
   const script = "trap 'exit 0' TERM; echo Waiting for unlock; while :; do sleep 0.1; done";
-  await assert.rejects(runSecretCommand(shell(script), 1000), { message: 'no answer within 1 s' });
+  await assert.rejects(readSecretFromCommand(shell(script), 1000), { message: 'no answer within 1 s' });
 });
 
 const failures: readonly [script: string, message: string][] = [
@@ -30,7 +30,7 @@ const failures: readonly [script: string, message: string][] = [
 ];
 for (const [script, message] of failures)
   test(`reports "${message}" without the output of the command`, async () => {
-    await assert.rejects(runSecretCommand(shell(script)), (error: Error) => {
+    await assert.rejects(readSecretFromCommand(shell(script)), (error: Error) => {
       assert.equal(error.message, message);
       assert.equal(error.cause, undefined);
       return true;

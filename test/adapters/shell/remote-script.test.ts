@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { BatchOutputParser, type UntimedCommandResult } from '../../../src/adapters/shell/marked-output.ts';
+import { CommandBatchOutputParser, type CommandResultWithoutDuration } from '../../../src/adapters/shell/marked-output.ts';
 import { buildCommandBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
 import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
 
@@ -14,9 +14,9 @@ function answers(
   stdout: string,
   stderr: string,
   piece: number,
-  output = new BatchOutputParser(MARK, three),
-): readonly UntimedCommandResult[] {
-  const found: UntimedCommandResult[] = [];
+  output = new CommandBatchOutputParser(MARK, three),
+): readonly CommandResultWithoutDuration[] {
+  const found: CommandResultWithoutDuration[] = [];
   const push = (stream: 'stdout' | 'stderr', bytes: Buffer): void => {
     for (let at = 0; at < bytes.length; at += piece) found.push(...output.push(stream, bytes.subarray(at, at + piece)));
   };
@@ -28,7 +28,7 @@ function answers(
 test('answers are the same wherever the network cuts them', () => {
   const stdout = `Welcome\n${MARK} 0\n€\n${MARK} 0\n${MARK} 3\n${MARK.slice(0, 5)}${MARK} 127\n`;
   const stderr = `${MARK} 0\n${MARK} 0\n\n\n${MARK} 3\nno newline${MARK} 127\n`;
-  const expected: readonly UntimedCommandResult[] = [
+  const expected: readonly CommandResultWithoutDuration[] = [
     { exitCode: 0, stdout: '€\n', stderr: '' },
     { exitCode: 3, stdout: '', stderr: '\n\n' },
     { exitCode: 127, stdout: MARK.slice(0, 5), stderr: 'no newline' },
@@ -43,7 +43,7 @@ test('an answer of which one output is not whole yet is not told', () => {
 
 test('output of exactly the allowed length is an answer, and one byte more is none and takes no memory', () => {
   for (const piece of [1, 7, 5000]) {
-    const output = new BatchOutputParser(MARK, three);
+    const output = new CommandBatchOutputParser(MARK, three);
     const text = `${MARK} 0\n${'x'.repeat(1000)}${MARK} 0\n${'y'.repeat(1001)}${MARK} 0\n`;
     assert.deepEqual(
       answers(text, `${MARK} 0\n${MARK} 0\n${MARK} 0\n`, piece, output).map(({ stdout }) => stdout.length),
@@ -56,7 +56,7 @@ test('output of exactly the allowed length is an answer, and one byte more is no
 test('a command that shows the processes of its host must not show what answers are told apart by', () => {
   const script = buildCommandBatchScript([reads('ps', '-ww', '-e', '-o', 'args'), reads('echo', 'last')], 'none');
   const { stdout, stderr } = spawnSync('sh', ['-c', script], { input: `${MARK}\n`, encoding: 'utf8' });
-  const [processes, last] = answers(stdout, stderr, 1000, new BatchOutputParser(MARK, [reads('ps'), reads('echo')]));
+  const [processes, last] = answers(stdout, stderr, 1000, new CommandBatchOutputParser(MARK, [reads('ps'), reads('echo')]));
   assert.match(processes?.stdout ?? '', /ps -ww -e -o args[^]*echo last/);
   assert.doesNotMatch(processes?.stdout ?? '', new RegExp(MARK));
   assert.equal(last?.stdout, 'last\n');

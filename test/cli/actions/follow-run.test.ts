@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FollowRunResult } from '../../../src/cli/interfaces.ts';
-import { followRun } from '../../../src/cli/actions/follow-run.ts';
+import { followRunJournal } from '../../../src/cli/actions/follow-run.ts';
 import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shell.ts';
 import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
 import { writeResumeMarker } from '../../../src/engine/journal/stored-runs.ts';
@@ -59,7 +59,7 @@ async function follows({
     for (const [, event] of rest) await journal.record(event);
     await writeResumeMarker(store, run);
     if (later !== undefined) clock.after(later[0] * 1000, () => void store.append(getJournalPath(run), later[1]));
-    return followRun({ shell, host: { name: 'pve2', own: true } }, { store, clock }, '0.1.0', () => undefined, [
+    return followRunJournal({ shell, host: { name: 'pve2', own: true } }, { store, clock }, '0.1.0', () => undefined, [
       new AbortController().signal,
     ]);
   };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { WebUiPrivilegedData, WebUiAction, WebUiActionResult } from '../../../src/web/page-actions.ts';
+import type { WebUiRootOnlyData, WebUiAction, WebUiActionResult } from '../../../src/web/page-actions.ts';
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
@@ -218,7 +218,7 @@ test('an approved plan must be told with its name and the next start, and only o
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer will run it at \d/);
-  const facts = async (): Promise<Partial<WebUiPrivilegedData>> => {
+  const facts = async (): Promise<Partial<WebUiRootOnlyData>> => {
     const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
   };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getExplanationsByCode } from '../../../src/cli/commands/explain.ts';
+import { getProblemExplanationsByCode } from '../../../src/cli/commands/explain.ts';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { pauseCodes } from '../../../src/model/run/pause.ts';
 import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
@@ -9,7 +9,7 @@ import { runFakeCli } from '../fake-environment.ts';
 test('every code of a check, a pause and an exit must be explained, and none may mean two things', async () => {
   // `approval` is not a preflight check, because the timer requires it before the checks run.
   const codes = ['approval', ...preflightChecks.map(([word]) => word), ...pauseCodes, ...Object.values(Exit).map(String)];
-  assert.deepEqual([...getExplanationsByCode().keys()].sort(), codes.sort());
+  assert.deepEqual([...getProblemExplanationsByCode().keys()].sort(), codes.sort());
 });
 
 test('explain must say what a code means and how to fix it', async () => {
@@ -20,7 +20,7 @@ test('explain must say what a code means and how to fix it', async () => {
 
 test('explain without a code must list all of them', async () => {
   const { out } = await runFakeCli(['explain']);
-  for (const code of getExplanationsByCode().keys()) assert.match(out, new RegExp(`^${code} `, 'm'));
+  for (const code of getProblemExplanationsByCode().keys()) assert.match(out, new RegExp(`^${code} `, 'm'));
 });
 
 test('explain must name the code that was meant', async () => {

@@ -4,7 +4,7 @@ import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import {
   formatDpkgAudit,
   dpkgAuditQuery,
-  pickClusterCompatibilityVersions,
+  pickVersionsComparedBetweenNodes,
   installedPackagesQuery,
 } from '../../../src/clients/apt/dpkg.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
@@ -66,7 +66,7 @@ test('installed and half installed packages have a version, removed ones do not'
   ));
 
 test('only packages that decide compatibility are kept for comparing nodes', () =>
-  assert.deepEqual(pickClusterCompatibilityVersions({ bash: '5.2', corosync: '3.1.9', 'pve-manager': '9.0.3' }), {
+  assert.deepEqual(pickVersionsComparedBetweenNodes({ bash: '5.2', corosync: '3.1.9', 'pve-manager': '9.0.3' }), {
     corosync: '3.1.9',
     'pve-manager': '9.0.3',
   }));

@@ -7,7 +7,7 @@ import { SimDisk } from '../../../sim/runtime/store.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import { observeHost } from '../../../src/stages/pve/discovery/observe-host.ts';
+import { collectNodeFacts } from '../../../src/stages/pve/discovery/observe-host.ts';
 import { createTestWorld } from '../../sim/test-world.ts';
 
 /** Returns the pending updates on pve2 before and after `change`, and how often apt was queried. */
@@ -56,7 +56,7 @@ test('what one node has said must not be taken for the word of another', async (
 test('what else was asked together with packages must not be taken for what it was before', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const host: HostShell = { shell: createSimShell(world, { ownNode: 'pve1' }), host: { name: 'pve2', own: false } };
-  const look = () => clock.drive(observeHost(host, configSchema.parse({}), { clock, store: new SimDisk(clock).open() }));
+  const look = () => clock.drive(collectNodeFacts(host, configSchema.parse({}), { clock, store: new SimDisk(clock).open() }));
   const before = await look();
   world.nodeWentDown('pve2');
   world.nodeCameUp('pve2');

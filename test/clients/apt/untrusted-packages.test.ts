@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { apkSimulationQuery, dnfUpgradesQuery, rpmInstalledQuery } from '../../../src/stages/os-patching/clients/package-managers.ts';
+import {
+  apkUpgradeSimulationQuery,
+  dnfUpgradesQuery,
+  rpmInstalledQuery,
+} from '../../../src/stages/os-patching/clients/package-managers.ts';
 import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { UnparsableOutputError } from '../../../src/clients/core/command.ts';
@@ -22,8 +26,8 @@ const tools: Readonly<Record<string, (name: string, version: string) => unknown>
   // In an RPM version, a dash may only precede the release.
   dnf: (name, version) => parsed(dnfUpgradesQuery, `${name} 0:${version.replaceAll('-', '.')}-1 fedora\n`),
   rpm: (name, version) => parsed(rpmInstalledQuery, `${name} 0:${version.replaceAll('-', '.')}-1 1700000000\n`),
-  apk: (name, version) => parsed(apkSimulationQuery, `(1/1) Upgrading ${name} (1-r0 -> ${version})\nOK: 9 MiB in 15 packages\n`),
-  'apk, removed': (name) => parsed(apkSimulationQuery, `(1/1) Purging ${name} (1-r0)\nOK: 9 MiB in 15 packages\n`),
+  apk: (name, version) => parsed(apkUpgradeSimulationQuery, `(1/1) Upgrading ${name} (1-r0 -> ${version})\nOK: 9 MiB in 15 packages\n`),
+  'apk, removed': (name) => parsed(apkUpgradeSimulationQuery, `(1/1) Purging ${name} (1-r0)\nOK: 9 MiB in 15 packages\n`),
 };
 
 const noNames = [

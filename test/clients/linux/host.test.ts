@@ -21,7 +21,10 @@ test('a soft reboot is another start of the same boot, and only the kernel is as
   const kernel = '0b1f4c0e-8b1d-4b0c-9d5a-2f8a4d9f0b11';
   const [first, second] = [0, 1].map((count) => parsed(host.bootIdQuery, `${kernel}\nSoftRebootsCount=${count}\n`));
   assert.deepEqual([first, second], [kernel, `${kernel}+1`]);
-  assert.ok(host.isSameKernelBoot(kernel, `${kernel}+1`) && !host.isSameKernelBoot(kernel, kernel.replace('0b1f', '0b20')));
+  assert.ok(
+    host.isSameBootIgnoringSoftReboots(kernel, `${kernel}+1`) &&
+      !host.isSameBootIgnoringSoftReboots(kernel, kernel.replace('0b1f', '0b20')),
+  );
   const up = (...lines: readonly string[]) => parsed(host.nodeUptimeQuery, ['864000.50 1.00', ...lines, ''].join('\n'));
   assert.deepEqual(up('UserspaceTimestampMonotonic=4000000'), { kernelS: 864_000.5, programsS: 864_000.5 });
   assert.deepEqual(up('UserspaceTimestampMonotonic=4000000', 'SoftRebootsCount=0'), {

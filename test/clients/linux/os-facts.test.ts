@@ -12,7 +12,7 @@ import {
   dataFileSystemMountsQuery,
   globalIpAddressesQuery,
   runningServicesQuery,
-  bootAndInitStartIdQuery,
+  bootIdAndPid1StartTimeQuery,
   osReleaseQuery,
 } from '../../../src/clients/linux/os-facts.ts';
 import { runQueries } from '../../../src/clients/core/query.ts';
@@ -38,9 +38,9 @@ test('one start must be told from the next, whatever the first process is called
   const id = '6c5f7a52-3b0e-4a47-9c2f-1b0d6d0c3a11\n';
   const stat = (name: string, began: number) =>
     `1 (${name}) S 0 1 1 0 -1 4194560 36601 146629109 0 20884 183 282 1747939 72677 20 0 1 0 ${began} 61165568 2988\n`;
-  assert.equal(parsed(bootAndInitStartIdQuery, id + stat('systemd', 11)), `${id.trim()} 11`);
-  assert.equal(parsed(bootAndInitStartIdQuery, id + stat('my ) S 0 init', 99)), `${id.trim()} 99`);
-  assert.throws(() => parsed(bootAndInitStartIdQuery, 'no\n1 (x) S\n'), /first process/);
+  assert.equal(parsed(bootIdAndPid1StartTimeQuery, id + stat('systemd', 11)), `${id.trim()} 11`);
+  assert.equal(parsed(bootIdAndPid1StartTimeQuery, id + stat('my ) S 0 init', 99)), `${id.trim()} 99`);
+  assert.throws(() => parsed(bootIdAndPid1StartTimeQuery, 'no\n1 (x) S\n'), /first process/);
 });
 
 test('ports must be those that somebody has chosen, whatever the columns look like', () => {
@@ -125,7 +125,7 @@ test('the real programs of this machine must be understood', async () => {
   const at = { shell: createLocalShell({ clock: createSystemClock() }), host: { name: 'here', own: true } };
   const seen = await runQueries(at, {
     system: osReleaseQuery,
-    start: bootAndInitStartIdQuery,
+    start: bootIdAndPid1StartTimeQuery,
     ports: listeningPortsQuery,
     addresses: globalIpAddressesQuery,
     mounts: dataFileSystemMountsQuery,

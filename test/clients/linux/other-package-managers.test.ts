@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  apkSimulationQuery,
+  apkUpgradeSimulationQuery,
   dnfSecurityUpgradesQuery,
   dnfUpgradesQuery,
   pacmanUpdateCountQuery,
@@ -53,7 +53,7 @@ test('the packages of the running kernel must be found by its version, whatever 
 
 for (const tool of ['apk2', 'apk3']) {
   test(`what ${tool} would do must be read, also after the script of a package has failed`, () => {
-    assert.deepEqual(apkSimulationQuery.parse(said(`${tool}-simulate`), 'x'), {
+    assert.deepEqual(apkUpgradeSimulationQuery.parse(said(`${tool}-simulate`), 'x'), {
       changes: [
         { name: 'broken', from: '1.0-r0', to: '1.1-r0', origin: 'apk' },
         { name: 'busybox', from: '1.36.1-r28', to: '1.36.1-r29', origin: 'apk' },
@@ -65,11 +65,11 @@ for (const tool of ['apk2', 'apk3']) {
       keptBack: [],
     });
     for (const name of ['simulate-nothing', 'simulate-after-failure'])
-      assert.deepEqual(apkSimulationQuery.parse(said(`${tool}-${name}`), 'x').changes, []);
+      assert.deepEqual(apkUpgradeSimulationQuery.parse(said(`${tool}-${name}`), 'x').changes, []);
   });
 
   test(`lists that ${tool} does not have must not be taken for nothing to do`, () => {
-    assert.throws(() => apkSimulationQuery.parse(said(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
+    assert.throws(() => apkUpgradeSimulationQuery.parse(said(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
   });
 }
 
@@ -77,7 +77,7 @@ test('an answer of apk that was cut must not be taken for the whole, wherever th
   const { stdout } = said('apk3-simulate');
   assertProperty(
     fc.property(fc.nat(stdout.lastIndexOf('OK: ') - 1), (length) => {
-      assert.throws(() => parsed(apkSimulationQuery, stdout.slice(0, length)));
+      assert.throws(() => parsed(apkUpgradeSimulationQuery, stdout.slice(0, length)));
     }),
   );
 });

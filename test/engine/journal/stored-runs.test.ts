@@ -9,7 +9,7 @@ import {
   writeResumeMarker,
   readEarlierRuns,
   readLatestAndUnfinishedRuns,
-  saveRunFile,
+  writeFileToRunDirectory,
 } from '../../../src/engine/journal/stored-runs.ts';
 import type { StateStore } from '../../../src/ports/store.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
@@ -146,7 +146,7 @@ function bound(store: StateStore): StateStore {
 test('ignores a full disk when it saves a log file', async () => {
   await onDisk(async (disk) => {
     disk.freeBytes = 200;
-    assert.equal(await saveRunFile(disk.open(), '20260301-0400-aaaa', 'upgrade-pve2.log', 'x'.repeat(1000)), false);
-    assert.equal(await saveRunFile(disk.open(), '20260301-0400-aaaa', 'upgrade-pve3.log', 'all is well\n'), true);
+    assert.equal(await writeFileToRunDirectory(disk.open(), '20260301-0400-aaaa', 'upgrade-pve2.log', 'x'.repeat(1000)), false);
+    assert.equal(await writeFileToRunDirectory(disk.open(), '20260301-0400-aaaa', 'upgrade-pve3.log', 'all is well\n'), true);
   });
 });

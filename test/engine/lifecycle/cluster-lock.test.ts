@@ -6,7 +6,7 @@ import { keepClusterLockAlive, acquireClusterLock } from '../../../src/engine/li
 import type { Runtime } from '../../../src/engine/runtime.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { createSimShell } from '../../../sim/runtime/shell.ts';
-import { allStages } from '../../../src/stages/index.ts';
+import { patchRunStages } from '../../../src/stages/index.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { World } from '../../../sim/world/world.ts';
@@ -20,7 +20,7 @@ function cluster() {
   const world = new World(presetWorlds['three-nodes'] ?? { nodes: {} }, clock, new SeededRandom(0));
   const runtimeOf = (node: string): Runtime => {
     const ports = { shell: createSimShell(world, { ownNode: node }), clock, random: world.random, store: new SimDisk(clock).open() };
-    return { ports: ports as never, config: configSchema.parse({}), version: '0.1.0', stages: allStages };
+    return { ports: ports as never, config: configSchema.parse({}), version: '0.1.0', stages: patchRunStages };
   };
   const take = async (node: string, run: string) => {
     const runtime = runtimeOf(node);

@@ -5,8 +5,8 @@ import type { MachinePlan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { EvacuationMethod } from '../../../src/model/guests/evacuation-method.ts';
 import {
-  chooseGuestPatchModeBeforeNodes,
-  scheduleGuestsAroundNodes,
+  chooseEarlyGuestPatchMode,
+  markGuestsToPatchBeforeNodes,
   selectGuestsPatchedBeforeNodes,
 } from '../../../src/engine/machines/before-nodes.ts';
 import type { PlannedMachine } from '../../../src/engine/runtime.ts';
@@ -32,44 +32,44 @@ function schedule(machines: readonly PlannedMachine[], method: EvacuationMethod 
   const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, way: method }));
   const set = { changes: [], removals: [], keptBack: [] };
   const track: NodePlan = { node: 'pve1', steps: [], set, rebootReasons: [], drained: true, guests };
-  return scheduleGuestsAroundNodes(machines, { tracks: [track] });
+  return markGuestsToPatchBeforeNodes(machines, { tracks: [track] });
 }
 
 const [first, second] = [container(120, ['libc6=2']), container(121, ['libc6=2'])];
 const nothingYet = { verified: [], failed: [] };
 
 test('patches a guest in one turn if another guest gets the same update', () => {
-  assert.equal(chooseGuestPatchModeBeforeNodes(first, [first, second], nothingYet), 'whole');
+  assert.equal(chooseEarlyGuestPatchMode(first, [first, second], nothingYet), 'whole');
 });
 
 test('splits the turn once the update is verified', () => {
-  assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [first], failed: [] }), 'split');
+  assert.equal(chooseEarlyGuestPatchMode(second, [first, second], { verified: [first], failed: [] }), 'split');
 });
 
 test('patches the next guest in one turn if the first one failed', () => {
-  assert.equal(chooseGuestPatchModeBeforeNodes(second, [first, second], { verified: [], failed: [first] }), 'whole');
+  assert.equal(chooseEarlyGuestPatchMode(second, [first, second], { verified: [], failed: [first] }), 'whole');
 });
 
 test('splits the turn of a guest whose update no other guest gets', () => {
-  assert.equal(chooseGuestPatchModeBeforeNodes(first, [first, container(121, ['libc6=3', 'dbus=2'])], nothingYet), 'split');
+  assert.equal(chooseEarlyGuestPatchMode(first, [first, container(121, ['libc6=3', 'dbus=2'])], nothingYet), 'split');
 });
 
 test('verifies a shared package that the first guest did not get', () => {
   const [one, other] = [container(121, ['libc6=2', 'containerd=2']), container(122, ['containerd=2'])];
-  assert.equal(chooseGuestPatchModeBeforeNodes(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
+  assert.equal(chooseEarlyGuestPatchMode(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
 });
 
 test('splits the turn of an HA container, unless its update has only failed so far', () => {
   const ha = container(122, ['libc6=2'], underHa);
   const early = [first, second, ha];
-  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, nothingYet), 'split');
-  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, { verified: [], failed: [first] }), 'postponed');
-  assert.equal(chooseGuestPatchModeBeforeNodes(ha, early, { verified: [second], failed: [first] }), 'split');
+  assert.equal(chooseEarlyGuestPatchMode(ha, early, nothingYet), 'split');
+  assert.equal(chooseEarlyGuestPatchMode(ha, early, { verified: [], failed: [first] }), 'postponed');
+  assert.equal(chooseEarlyGuestPatchMode(ha, early, { verified: [second], failed: [first] }), 'split');
 });
 
 test('never splits a turn that an earlier release planned', () => {
   const { precheck: _, ...old } = first;
-  assert.equal(chooseGuestPatchModeBeforeNodes(old, [old], nothingYet), 'whole');
+  assert.equal(chooseEarlyGuestPatchMode(old, [old], nothingYet), 'whole');
 });
 
 test('puts HA containers after the guests that can verify their update', () => {

@@ -2,21 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { NodeStepKind } from '../../../src/model/plan/step.ts';
-import { traitsByStepKind } from '../../../src/model/plan/step-traits.ts';
-import { getStepLimits } from '../../../src/engine/steps/step-limits.ts';
+import { propertiesByStepKind } from '../../../src/model/plan/step-traits.ts';
+import { getStepTimeoutAndRetryLimits } from '../../../src/engine/steps/step-limits.ts';
 import { pveStepHandlers } from '../../../src/stages/pve/steps/index.ts';
 
 const kinds = Object.keys(pveStepHandlers) as NodeStepKind[];
 
 test('gives every step a timeout and at least one attempt', () => {
   for (const kind of kinds) {
-    const { deadlineMs, attempts } = getStepLimits(traitsByStepKind[kind], configSchema.parse({}));
+    const { deadlineMs, attempts } = getStepTimeoutAndRetryLimits(propertiesByStepKind[kind], configSchema.parse({}));
     assert.ok(deadlineMs >= 60_000 && attempts >= 1, kind);
   }
 });
 
 test('tolerates an unreachable node only in reboots and in steps that run on the local node', () => {
-  const matchingKinds = kinds.filter((kind) => getStepLimits(traitsByStepKind[kind], configSchema.parse({})).silenceMs !== undefined);
+  const matchingKinds = kinds.filter(
+    (kind) => getStepTimeoutAndRetryLimits(propertiesByStepKind[kind], configSchema.parse({})).silenceMs !== undefined,
+  );
   assert.deepEqual(matchingKinds.sort(), ['clean-up', 'drain', 'fetch', 'refresh', 'return', 'stop-guests', 'upgrade']);
 });
 
@@ -30,6 +32,6 @@ const raised: readonly [config: object, kind: NodeStepKind, deadlineMin: number,
 ];
 for (const [config, kind, deadlineMin, attempts] of raised)
   test(`applies ${JSON.stringify(config)} to ${kind}`, () => {
-    const limits = getStepLimits(traitsByStepKind[kind], configSchema.parse(config));
+    const limits = getStepTimeoutAndRetryLimits(propertiesByStepKind[kind], configSchema.parse(config));
     assert.deepEqual([limits.deadlineMs, limits.attempts], [deadlineMin * 60_000, attempts]);
   });

@@ -9,7 +9,7 @@ import {
   createUnresponsiveHostWarning,
   getUnresponsiveHostName,
   createUnresponsiveHostPause,
-  withdrawWarning,
+  retractRunWarning,
 } from '../../../src/engine/steps/unresponsive-hosts.ts';
 import { toRunState, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
 
@@ -60,7 +60,7 @@ test('withdraws only the matching warning when the node responds again', async (
   const unreachable = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
   assert.ok(unreachable);
   const events: RunEvent[] = [unreachable, { ...unreachable, what: 'another thing' }];
-  await withdrawWarning(unreachable, hostReachableAgainMessage, { record: (event) => Promise.resolve(void events.push(event)) });
+  await retractRunWarning(unreachable, hostReachableAgainMessage, { record: (event) => Promise.resolve(void events.push(event)) });
   const { warnings } = toRunState([...untilReboot, ...events.map((event): TimedEvent => [800, event])]);
   assert.deepEqual(
     warnings.map(({ what }) => what),

@@ -1,33 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  watchRemoteWork,
-  consumeRemoteWorkCompletion,
-  stopWatchingRemoteWork,
-  sleepUntilRemoteWorkEnds,
-  type RemoteWorkWaitResult,
-  type RemoteWorkWaitContext,
+  watchRemoteJob,
+  checkAndClearRemoteJobFinished,
+  stopWatchingRemoteJob,
+  sleepUntilRemoteJobEnds,
+  type RemoteJobWaitResult,
+  type RemoteJobWaitContext,
 } from '../../../src/engine/steps/waiting.ts';
 import { simulateFinishedRun } from '../../../bench/simulated-run.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 
-function waiter(): { readonly clock: VirtualClock; readonly who: RemoteWorkWaitContext; readonly stop: () => void } {
+function waiter(): { readonly clock: VirtualClock; readonly who: RemoteJobWaitContext; readonly stop: () => void } {
   const clock = new VirtualClock();
   const stop = new AbortController();
   return { clock, who: { runtime: { ports: { clock } }, stop: stop.signal, watches: new Map() }, stop: () => stop.abort() };
 }
 
 /** Measures a ten-second sleep during which a unit on pve2 reports the given result after three seconds. */
-async function sleptMs(result: RemoteWorkWaitResult, host?: string): Promise<readonly number[]> {
+async function sleptMs(result: RemoteJobWaitResult, host?: string): Promise<readonly number[]> {
   const { clock, who } = waiter();
   let asked = 0;
-  const wait = () => clock.sleep(3000).then((): RemoteWorkWaitResult => (++asked, result));
+  const wait = () => clock.sleep(3000).then((): RemoteJobWaitResult => (++asked, result));
   const lasted: number[] = [];
   const sleeps = async (): Promise<void> => {
     for (let time = 0; time < 2; time++) {
       const began = clock.elapsed();
-      if (result !== 'ended' || time === 0) watchRemoteWork('pve2', 'upgrade', wait, who);
-      await sleepUntilRemoteWorkEnds(10_000, who, host);
+      if (result !== 'ended' || time === 0) watchRemoteJob('pve2', 'upgrade', wait, who);
+      await sleepUntilRemoteJobEnds(10_000, who, host);
       lasted.push(clock.elapsed() - began);
     }
   };
@@ -47,23 +47,23 @@ test('restarts a watch that timed out, but not one that the host cannot serve', 
 test('watches at most four jobs per host', () => {
   const { who } = waiter();
   const asked: string[] = [];
-  const wait = (what: string) => watchRemoteWork(what.slice(0, 4), what, () => (asked.push(what), new Promise(() => undefined)), who);
+  const wait = (what: string) => watchRemoteJob(what.slice(0, 4), what, () => (asked.push(what), new Promise(() => undefined)), who);
   for (const what of ['pve2 a', 'pve2 b', 'pve2 c', 'pve2 d', 'pve2 e', 'pve3 a']) wait(what);
   assert.deepEqual(asked, ['pve2 a', 'pve2 b', 'pve2 c', 'pve2 d', 'pve3 a']);
 });
 
 test('does not wake a sleeper for a completion that was already handled', async () => {
   const { clock, who } = waiter();
-  watchRemoteWork('pve2', 'upgrade', () => Promise.resolve('ended'), who);
-  stopWatchingRemoteWork('pve2', 'upgrade', who);
-  await clock.drive(sleepUntilRemoteWorkEnds(10_000, who));
+  watchRemoteJob('pve2', 'upgrade', () => Promise.resolve('ended'), who);
+  stopWatchingRemoteJob('pve2', 'upgrade', who);
+  await clock.drive(sleepUntilRemoteJobEnds(10_000, who));
   assert.equal(clock.elapsed(), 10_000);
 });
 
 test('wakes a sleeper immediately when the process is stopped', async () => {
   const { clock, who, stop } = waiter();
-  watchRemoteWork('pve2', 'upgrade', () => new Promise(() => undefined), who);
-  const sleeping = sleepUntilRemoteWorkEnds(10_000, who);
+  watchRemoteJob('pve2', 'upgrade', () => new Promise(() => undefined), who);
+  const sleeping = sleepUntilRemoteJobEnds(10_000, who);
   void clock.sleep(2000).then(stop);
   await clock.drive(sleeping);
   assert.equal(clock.elapsed(), 2000);
@@ -71,11 +71,11 @@ test('wakes a sleeper immediately when the process is stopped', async () => {
 
 test('reports a completion only to the first caller that asks', async () => {
   const { clock, who } = waiter();
-  watchRemoteWork('pve2', 'upgrade', () => clock.sleep(3000).then(() => 'ended'), who);
-  const known = [consumeRemoteWorkCompletion('pve2', 'upgrade', who)];
-  await clock.drive(sleepUntilRemoteWorkEnds(10_000, who));
-  known.push(consumeRemoteWorkCompletion('pve2', 'upgrade', who), consumeRemoteWorkCompletion('pve3', 'upgrade', who));
-  assert.deepEqual([...known, consumeRemoteWorkCompletion('pve2', 'upgrade', who)], [false, true, false, false]);
+  watchRemoteJob('pve2', 'upgrade', () => clock.sleep(3000).then(() => 'ended'), who);
+  const known = [checkAndClearRemoteJobFinished('pve2', 'upgrade', who)];
+  await clock.drive(sleepUntilRemoteJobEnds(10_000, who));
+  known.push(checkAndClearRemoteJobFinished('pve2', 'upgrade', who), checkAndClearRemoteJobFinished('pve3', 'upgrade', who));
+  assert.deepEqual([...known, checkAndClearRemoteJobFinished('pve2', 'upgrade', who)], [false, true, false, false]);
 });
 
 test('causes no listener warning in a run of more than ten nodes', async () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packIntoBins, type PackingItem } from '../../../src/model/guests/bin-packing.ts';
+import { packIntoBins, type BinPackingItem } from '../../../src/model/guests/bin-packing.ts';
 
 const bins = [
   { name: 'a', roomBytes: 18 },
   { name: 'b', roomBytes: 19 },
   { name: 'c', roomBytes: 13 },
 ];
-const itemsOfSizes = (...sizes: readonly number[]): readonly PackingItem[] =>
+const itemsOfSizes = (...sizes: readonly number[]): readonly BinPackingItem[] =>
   sizes.map((bytes, id) => ({ id, bytes, allowed: ['a', 'b', 'c'] }));
 
 test('finds a packing by search when the greedy heuristics fail', () => {

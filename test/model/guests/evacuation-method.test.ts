@@ -7,7 +7,7 @@ import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import {
   getGuestPolicy,
   evacuationNeedsTargetNode,
-  mustLeaveBeforeReboot,
+  mustEvacuateGuestBeforeReboot,
   chooseEvacuationMethodForPolicy,
   type EvacuationMethod,
   type GuestPolicy,
@@ -48,8 +48,8 @@ for (const [obligation, policy, who, where, method] of cases)
   test(obligation, () => assert.equal(chooseEvacuationMethodForPolicy(policy, who, where), method));
 
 test('neither evacuates nor migrates a guest whose policy is leave', () => {
-  assert.equal(mustLeaveBeforeReboot(guest(101), usual, config({ guests: { default: 'leave' } })), false);
-  assert.equal(mustLeaveBeforeReboot(guest(101), usual, config()), true);
+  assert.equal(mustEvacuateGuestBeforeReboot(guest(101), usual, config({ guests: { default: 'leave' } })), false);
+  assert.equal(mustEvacuateGuestBeforeReboot(guest(101), usual, config()), true);
   assert.equal(evacuationNeedsTargetNode('leave'), false);
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestConfig, GuestFacts, RequiredHostPath } from '../../../src/model/guests/guest.ts';
-import type { NodePathFactsByName, PathFacts } from '../../../src/model/cluster/node.ts';
+import type { FileInfoByGuestConfigPath, FileTypeAndPermissions } from '../../../src/model/cluster/node.ts';
 import { findMigrationObstacles, type MigrationCheckOptions } from '../../../src/model/guests/migration-obstacles.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
@@ -12,7 +12,7 @@ const vm = (configFacts: Partial<GuestConfig>): GuestFacts => guest(101, { confi
 const device = (path: string): RequiredHostPath => ({ key: 'dev0', path, kind: 'system' });
 const hook: RequiredHostPath = { key: 'hookscript', path: 'local:snippets/hook.sh', kind: 'script' };
 
-function having(there: Readonly<Record<string, PathFacts['kind'] | 'script'>>): NodePathFactsByName {
+function having(there: Readonly<Record<string, FileTypeAndPermissions['kind'] | 'script'>>): FileInfoByGuestConfigPath {
   return Object.fromEntries(
     Object.entries(there).map(([name, kind]) => [
       name,
@@ -20,7 +20,7 @@ function having(there: Readonly<Record<string, PathFacts['kind'] | 'script'>>): 
     ]),
   );
 }
-const where = (there: NodePathFactsByName, here = there): ClusterState =>
+const where = (there: FileInfoByGuestConfigPath, here = there): ClusterState =>
   clusterState({ nodes: [node('pve1', { facts: { files: here } }), node('pve2', { facts: { files: there } }), node('pve3')] });
 const on = (there: Parameters<typeof having>[0], here = there): ClusterState => where(having(there), having(here));
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findForbiddenRemovals, findUnexpectedRemovals } from '../../../src/model/packages/package-set.ts';
+import { findForbiddenPackageRemovals, findUnexpectedPackageRemovals } from '../../../src/model/packages/package-set.ts';
 import { emptyPackageSet } from '../../builders.ts';
 
 const forbidden = [
@@ -18,16 +18,17 @@ const forbidden = [
 ];
 for (const name of forbidden)
   test(`protects ${name} from removal`, () =>
-    assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: ['libfoo1', name] }, '6.14.8-2-pve'), [name]));
+    assert.deepEqual(findForbiddenPackageRemovals({ ...emptyPackageSet, removals: ['libfoo1', name] }, '6.14.8-2-pve'), [name]));
 
 for (const name of ['libfoo1', 'proxmox-kernel-6.8.12-1-pve-signed', 'python3-ceph-argparse'])
   test(`allows the removal of ${name}`, () =>
-    assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve'), []));
+    assert.deepEqual(findForbiddenPackageRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve'), []));
 
 test('still protects essential packages if the running kernel is unknown', () =>
-  assert.deepEqual(findForbiddenRemovals({ ...emptyPackageSet, removals: ['corosync', 'proxmox-kernel-6.14.8-2-pve-signed'] }, undefined), [
-    'corosync',
-  ]));
+  assert.deepEqual(
+    findForbiddenPackageRemovals({ ...emptyPackageSet, removals: ['corosync', 'proxmox-kernel-6.14.8-2-pve-signed'] }, undefined),
+    ['corosync'],
+  ));
 
 const surprising: readonly (readonly [name: string, allowed: readonly string[], surprises: boolean])[] = [
   ['libfoo1', [], true],
@@ -38,4 +39,7 @@ const surprising: readonly (readonly [name: string, allowed: readonly string[], 
 ];
 for (const [name, allowed, surprises] of surprising)
   test(`${surprises ? 'asks' : 'does not ask'} before removing ${name}${allowed.length === 0 ? '' : ` where ${allowed.join()} is allowed`}`, () =>
-    assert.deepEqual(findUnexpectedRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve', allowed), surprises ? [name] : []));
+    assert.deepEqual(
+      findUnexpectedPackageRemovals({ ...emptyPackageSet, removals: [name] }, '6.14.8-2-pve', allowed),
+      surprises ? [name] : [],
+    ));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getBootedKernel, getGuestStayReason, wasNodeSkippedAfterFailedDrain } from '../../../src/model/run/event.ts';
+import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../../src/model/run/event.ts';
 
 const kernels: readonly [step: string, detail: string | undefined, kernel: string | undefined][] = [
   ['pve/pve2/reboot', 'kernel 6.17.4-2-pve', '6.17.4-2-pve'],
@@ -20,7 +20,7 @@ const warnings: readonly [what: string, stays: string | undefined][] = [
 ];
 for (const [what, stays] of warnings)
   test(`reads why a guest stays from a journal of 0.1.0: ${what}`, () =>
-    assert.equal(getGuestStayReason({ type: 'warned', subject: 'vm 101 (web)', what, next: '' }), stays));
+    assert.equal(getGuestNotMovedReason({ type: 'warned', subject: 'vm 101 (web)', what, next: '' }), stays));
 
 test('reads which nodes were given up from a journal of 0.1.0', () => {
   const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false } as const;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareNames, compareNamesNaturally } from '../../../src/model/text/compare-names.ts';
+import { compareNamesIgnoringCase, compareNamesNaturally } from '../../../src/model/text/compare-names.ts';
 
 test('sorts names case-insensitively', () => {
-  assert.deepEqual(['pve2', 'PVE3', 'pve10', 'alpha', 'pve-1'].sort(compareNames), ['alpha', 'pve-1', 'pve10', 'pve2', 'PVE3']);
+  assert.deepEqual(['pve2', 'PVE3', 'pve10', 'alpha', 'pve-1'].sort(compareNamesIgnoringCase), ['alpha', 'pve-1', 'pve10', 'pve2', 'PVE3']);
 });
 
 test('sorts numbers in names by value', () => {

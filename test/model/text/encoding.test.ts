@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findEncodingProblem, decodeTextFile, normalizeFileReadAsUtf8 } from '../../../src/model/text/encoding.ts';
+import { findTextEncodingProblem, decodeTextFile, normalizeUtf8DecodedText } from '../../../src/model/text/encoding.ts';
 
 const text = 'drain: always\n# für Sonntag\n';
 const utf16 = (marked: string) => Buffer.from(marked, 'utf16le');
@@ -17,7 +17,7 @@ const saved: readonly [how: string, bytes: Uint8Array][] = [
 for (const [how, bytes] of saved)
   test(`decodes text saved as ${how}`, () => {
     assert.equal(decodeTextFile(bytes), text);
-    assert.equal(findEncodingProblem(decodeTextFile(bytes)), undefined);
+    assert.equal(findTextEncodingProblem(decodeTextFile(bytes)), undefined);
   });
 
 const unreadable: readonly [how: string, bytes: Uint8Array, message: RegExp][] = [
@@ -27,7 +27,7 @@ const unreadable: readonly [how: string, bytes: Uint8Array, message: RegExp][] =
 ];
 for (const [how, bytes, message] of unreadable)
   test(`detects an encoding problem in text saved as ${how}`, () =>
-    assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', message));
+    assert.match(findTextEncodingProblem(decodeTextFile(bytes)) ?? '', message));
 
 test('normalizes a file printed by a command, whatever its encoding and line endings', () => {
   const hold = 'until: 2026-12-01\nreason: disk';
@@ -38,5 +38,5 @@ test('normalizes a file printed by a command, whatever its encoding and line end
     utf16(`\ufeff${hold}`).swap16(),
     utf16(hold),
   ])
-    assert.equal(normalizeFileReadAsUtf8(bytes.toString('utf8')), hold);
+    assert.equal(normalizeUtf8DecodedText(bytes.toString('utf8')), hold);
 });

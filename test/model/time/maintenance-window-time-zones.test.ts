@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseMaintenanceWindow, getWindowStatus } from '../../../src/model/time/maintenance-window.ts';
+import { parseMaintenanceWindow, getMaintenanceWindowStatus } from '../../../src/model/time/maintenance-window.ts';
 import { getNextWindowOpeningMs } from '../../../src/engine/safety/time-left.ts';
 import { config } from '../../builders.ts';
 import { assertProperty } from '../../property.ts';
 
 const windowAt = (text: string, nowMs: number, zone: string) =>
-  getWindowStatus([parseMaintenanceWindow(text) ?? assert.fail(text)], nowMs, zone);
+  getMaintenanceWindowStatus([parseMaintenanceWindow(text) ?? assert.fail(text)], nowMs, zone);
 
 const waits: readonly [title: string, window: string, now: string, minutes: number][] = [
   ['is an hour shorter before summer time', 'sun 04:00-05:00', '2027-03-27T22:00+01:00', 300],
@@ -61,7 +61,7 @@ test('waits exactly until the first minute in which the wall clock is inside the
         while (!isOpen(now + opensInMinutes)) opensInMinutes += 1;
         const day = days[new Date(opens * 60_000).getUTCDay()] ?? 'sun';
         const window = { days: [day], fromMinute: opens % 1440, toMinute: (opens + length) % 1440 };
-        assert.deepEqual(getWindowStatus([window], (changeMinute + now) * 60_000, zone), { kind: 'closed', opensInMinutes });
+        assert.deepEqual(getMaintenanceWindowStatus([window], (changeMinute + now) * 60_000, zone), { kind: 'closed', opensInMinutes });
       },
     ),
     200,

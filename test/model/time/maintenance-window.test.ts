@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMaintenanceWindow, getWindowStatus, formatMaintenanceWindow } from '../../../src/model/time/maintenance-window.ts';
+import { parseMaintenanceWindow, getMaintenanceWindowStatus, formatMaintenanceWindow } from '../../../src/model/time/maintenance-window.ts';
 
 const texts: readonly [text: string, days: string | undefined, from?: number, to?: number][] = [
   ['sun 04:00-08:00', 'sun', 240, 480],
@@ -110,11 +110,11 @@ const cases: readonly [obligation: string, windows: string[], now: string, zone:
 for (const [obligation, texts, now, zone, says] of cases)
   test(obligation, (t) => {
     const windows = texts.flatMap((text) => parseMaintenanceWindow(text) ?? []);
-    assert.deepEqual(getWindowStatus(windows, Date.parse(now), zone), says);
+    assert.deepEqual(getMaintenanceWindowStatus(windows, Date.parse(now), zone), says);
     const before = process.env['TZ'];
     t.after(() => (before === undefined ? delete process.env['TZ'] : (process.env['TZ'] = before)));
     process.env['TZ'] = zone;
-    assert.deepEqual(getWindowStatus(windows, Date.parse(now), 'local'), says, 'where the machine lives there');
+    assert.deepEqual(getMaintenanceWindowStatus(windows, Date.parse(now), 'local'), says, 'where the machine lives there');
   });
 
 const spelled = {

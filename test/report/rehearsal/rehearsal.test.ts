@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RehearsalResult, RehearsalEnd, RehearsalReport } from '../../../src/model/run/rehearsal.ts';
+import type { RehearsalResult, RehearsalOutcome, RehearsalReport } from '../../../src/model/run/rehearsal.ts';
 import { buildRehearsalJson, formatRehearsalReport } from '../../../src/report/rehearsal/rehearsal.ts';
 import { at, plan } from '../run-fixtures.ts';
 
@@ -86,7 +86,7 @@ test('a rehearsal that waits for the next maintenance window must say so', () =>
   );
 });
 
-const paused: RehearsalEnd = {
+const paused: RehearsalOutcome = {
   kind: 'paused',
   code: 'reboot.deadline',
   step: 'pve/pve2/reboot',
@@ -95,7 +95,7 @@ const paused: RehearsalEnd = {
   next: 'look at the console of pve2, then: proxroll resume',
 };
 
-const ends: readonly (readonly [end: RehearsalEnd, text: string])[] = [
+const ends: readonly (readonly [end: RehearsalOutcome, text: string])[] = [
   [
     paused,
     `

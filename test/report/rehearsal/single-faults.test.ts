@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FaultOutcome, RehearsalEnd } from '../../../src/model/run/rehearsal.ts';
-import { formatSingleFaultResults } from '../../../src/report/rehearsal/single-faults.ts';
+import type { InjectedFaultOutcome, RehearsalOutcome } from '../../../src/model/run/rehearsal.ts';
+import { formatFaultInjectionResults } from '../../../src/report/rehearsal/single-faults.ts';
 
 const plain = { width: 100, colour: false };
 
-function paused(code: Extract<RehearsalEnd, { kind: 'paused' }>['code'], step: string, next: string): RehearsalEnd {
+function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], step: string, next: string): RehearsalOutcome {
   return { kind: 'paused', code, step, what: 'it stands', seen: 'so', next: `${next}, then: proxroll resume` };
 }
 
-function outcome(words: string, differs: Partial<FaultOutcome> & { readonly end: RehearsalEnd }): FaultOutcome {
+function outcome(words: string, differs: Partial<InjectedFaultOutcome> & { readonly end: RehearsalOutcome }): InjectedFaultOutcome {
   const node = /pve\d/.exec(words)?.[0] ?? 'pve2';
   return { words, who: 'a node', fault: 'loses power', struck: node, node, step: 'drain', broken: [], guestsDown: [], ...differs };
 }
 
-const outcomes: readonly FaultOutcome[] = [
+const outcomes: readonly InjectedFaultOutcome[] = [
   ...['pve2', 'pve3'].flatMap((node) => [
     outcome(`${node} down at drain`, { end: paused('drain.deadline', `pve/${node}/drain`, `look at the guests on ${node}`) }),
     outcome(`${node} hangs at drain`, {
@@ -56,7 +56,7 @@ function lines(text: string): string {
 
 test('the table must have a row for what comes to the same, whatever the node, and say what a person does next', () => {
   assert.equal(
-    formatSingleFaultResults({ outcomes, sampled: ['pve2 stands for pve5, which take the same steps'], unreached: [] }, plain),
+    formatFaultInjectionResults({ outcomes, sampled: ['pve2 stands for pve5, which take the same steps'], unreached: [] }, plain),
     lines(`
     WHAT GOES WRONG                           AT      THE RUN                                   LOST
     a node loses power, hangs                 drain   pauses there [drain.deadline]             nothing
@@ -87,12 +87,12 @@ test('the table must have a row for what comes to the same, whatever the node, a
 });
 
 test('the command that repeats a fault must name the scenario it was found in', () => {
-  const text = formatSingleFaultResults({ outcomes, sampled: [], unreached: [] }, { ...plain, width: 200, scenario: 'x.yaml' });
+  const text = formatFaultInjectionResults({ outcomes, sampled: [], unreached: [] }, { ...plain, width: 200, scenario: 'x.yaml' });
   assert.match(text, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail 'pve2 down at drain'$/m);
 });
 
 test('a broken invariant must be shouted with the words that repeat it', () => {
-  const text = formatSingleFaultResults(
+  const text = formatFaultInjectionResults(
     {
       outcomes: [outcome('pve2 down at drain', { end: { kind: 'finished' }, broken: ['invariant 1 (quorum): pve2 was rebooted'] })],
       sampled: [],
@@ -108,7 +108,7 @@ test('a broken invariant must be shouted with the words that repeat it', () => {
 });
 
 test('guests that go down with their node and nodes that the run does not come to must be told', () => {
-  const text = formatSingleFaultResults(
+  const text = formatFaultInjectionResults(
     {
       outcomes: [outcome('pve2 down at drain', { end: { kind: 'finished' }, guestsDown: ['vm 101'] })],
       sampled: [],
@@ -126,7 +126,7 @@ test('guests that go down with their node and nodes that the run does not come t
 
 test('no line of the table must be longer than the width', () => {
   for (const width of [60, 80, 100]) {
-    const long = formatSingleFaultResults({ outcomes, sampled: [], unreached: ['pve1'] }, { width, colour: false })
+    const long = formatFaultInjectionResults({ outcomes, sampled: [], unreached: ['pve1'] }, { width, colour: false })
       .split('\n')
       .filter((line) => line.length > width);
     assert.deepEqual(long, [], `${width} columns`);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeUpToDateReason } from '../../../src/model/plan/plan.ts';
 import { formatGuestInterruption, formatGuestLocation, computeMigrationTotals } from '../../../src/report/run-report/guest-history.ts';
-import { listUnfinishedWork, formatPlannedNodeUpdate } from '../../../src/report/run-report/sections.ts';
+import { listUnfinishedWorkInReport, formatPlannedNodeUpdate } from '../../../src/report/run-report/sections.ts';
 import { formatRunReport } from '../../../src/report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../../src/report/run-report/run-report.ts';
 import { formatRunStatus } from '../../../src/report/status/status.ts';
@@ -109,7 +109,7 @@ test('a node that was passed over must not count as done, and be told with the r
     ],
   );
   assert.match(formatRunStatus(toRunState(told), at(7), wide), /pve2 +skipped: held by \/etc\/proxroll\/hold\n/);
-  assert.equal(listUnfinishedWork(report(told)).filter(({ subject }) => subject === 'pve2').length, 1);
+  assert.equal(listUnfinishedWorkInReport(report(told)).filter(({ subject }) => subject === 'pve2').length, 1);
 });
 
 const nothingPlanned = (why: string): readonly TimedEvent[] => [
@@ -270,7 +270,7 @@ test('a run that stands must say first which guests do not run, in the report an
 
 test('a node that needed nothing must not stand among what was not done', () => {
   assert.deepEqual(
-    listUnfinishedWork(report(untilFinished)).map(({ subject }) => subject),
+    listUnfinishedWorkInReport(report(untilFinished)).map(({ subject }) => subject),
     ['pve1'],
   );
   assert.match(formatRunReport(report(untilFinished), wide), /Nothing to do: pve3\./);

@@ -5,7 +5,7 @@ import {
   removesOnlyGivenPackages,
   type KernelInventory,
   type AptRemovalSimulator,
-  type KernelRetentionInput,
+  type KernelRetentionCriteria,
 } from '../../../src/stages/debian/kernel-retention.ts';
 
 const removing = (...removals: readonly string[]) => ({ changes: [], removals, keptBack: [] });
@@ -18,7 +18,7 @@ const inventory: KernelInventory = {
   installed: ['6.14.8-2-pve', '6.17.9-1-pve', '6.17.4-2-pve', '6.17.2-1-pve', '6.14.11-4-pve', '6.8.12-9-pve'],
   selected: [],
 };
-const defaults: KernelRetentionInput = { scope: 'autoremove', kernels: inventory, kernelBefore: undefined, packagesInUse: [] };
+const defaults: KernelRetentionCriteria = { scope: 'autoremove', kernels: inventory, kernelBefore: undefined, packagesInUse: [] };
 const kernels = (more: Partial<KernelInventory>) => ({ kernels: { ...inventory, ...more } });
 
 /** Simulates apt with packages in which each key of `depends` depends on its value. */
@@ -37,7 +37,7 @@ const debian = kernels({
 
 const cases: readonly (readonly [
   title: string,
-  input: Partial<KernelRetentionInput>,
+  input: Partial<KernelRetentionCriteria>,
   removes: readonly string[],
   keeps: readonly string[],
 ])[] = [

@@ -17,7 +17,7 @@ import { parseListenAddress, parseSocketAddress } from '../../../src/model/netwo
 import type { HttpResponse } from '../../../src/ports/http.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { findExporterPortConflict } from '../../../src/stages/exporters/exporter-state.ts';
-import { findScrapeProblem } from '../../../src/stages/exporters/scrape-status.ts';
+import { findPrometheusScrapeProblem } from '../../../src/stages/exporters/scrape-status.ts';
 import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../../clients/command-results.ts';
 
@@ -130,10 +130,16 @@ test('reads the targets of a real Prometheus and their health', async () => {
     'localhost 9199 not up',
   ]);
   const reached = { kind: 'node', name: 'vm', addresses: ['127.0.0.1', '192.0.2.5'], isOnPrometheusHost: true } as const;
-  assert.equal(findScrapeProblem({ ...reached, port: 9100 }, targets), undefined);
-  assert.match(findScrapeProblem({ ...reached, port: 9101 }, targets)?.lift ?? '', /scrape_configs.*targets: \['127\.0\.0\.1:9101'\]/);
+  assert.equal(findPrometheusScrapeProblem({ ...reached, port: 9100 }, targets), undefined);
+  assert.match(
+    findPrometheusScrapeProblem({ ...reached, port: 9101 }, targets)?.lift ?? '',
+    /scrape_configs.*targets: \['127\.0\.0\.1:9101'\]/,
+  );
   // For Prometheus, localhost is a different machine.
-  assert.match(findScrapeProblem({ ...reached, port: 9100, isOnPrometheusHost: false }, targets)?.why ?? '', /has no scrape target/);
+  assert.match(
+    findPrometheusScrapeProblem({ ...reached, port: 9100, isOnPrometheusHost: false }, targets)?.why ?? '',
+    /has no scrape target/,
+  );
 });
 
 test('never treats an invalid response as an empty target list', async () => {

@@ -1,8 +1,8 @@
 /** This is a minimal stage for tests: each lamp gets a new bulb in a single step. */
 import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
 import { createMachineStep, type MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
-import { catchAsSkipReason } from '../../../src/engine/steps/failures.ts';
-import type { PlannedMachine, MachineStage } from '../../../src/engine/runtime.ts';
+import { runOrReturnSkipReason } from '../../../src/engine/steps/failures.ts';
+import type { PlannedMachine, MachinePatchStage } from '../../../src/engine/runtime.ts';
 
 /** These are the stage's machines. A broken lamp never lights, and the other faulty ones throw unexpected errors. */
 export const bulbs = new Map<string, 'old' | 'new' | 'broken' | 'odd at a look' | 'odd in its turn' | 'odd afterwards'>();
@@ -23,7 +23,7 @@ const replace: MachineStepHandler = {
   onTimeout: ({ node }, seen) => ({ code: 'upgrade.deadline', reason: { what: `${node} does not light`, seen, next: `look at ${node}` } }),
 };
 
-export const lamps: MachineStage = {
+export const lamps: MachinePatchStage = {
   name: 'lamps',
   steps: { replace },
   plan: async (site) => {
@@ -31,7 +31,7 @@ export const lamps: MachineStage = {
     const machines: PlannedMachine[] = [];
     const left: SkippedMachine[] = [];
     for (const lamp of due) {
-      const track = await catchAsSkipReason(lamp, site, () => {
+      const track = await runOrReturnSkipReason(lamp, site, () => {
         throwIf(lamp, 'odd at a look');
         return {
           stage: 'lamps',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import {
-  splitOwnAndDisputedAddresses,
+  splitUniqueAndDuplicateAddresses,
   findMachineDependents,
   excludeOtherMachinesAddresses,
 } from '../../../src/stages/os-patching/dependents.ts';
@@ -53,8 +53,11 @@ test('ignores an address that the configuration assigns to another machine', () 
 });
 
 test('assigns an address that two machines claim to neither', () => {
-  assert.deepEqual(splitOwnAndDisputedAddresses({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]), {
-    own: ['192.0.2.5'],
-    disputed: [{ address: '192.0.2.9', by: 'other' }],
-  });
+  assert.deepEqual(
+    splitUniqueAndDuplicateAddresses({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]),
+    {
+      own: ['192.0.2.5'],
+      disputed: [{ address: '192.0.2.9', by: 'other' }],
+    },
+  );
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { suggestGuestAccessFix } from '../../../src/stages/os-patching/guest-access-advice.ts';
-import { diffMachineBaselines } from '../../../src/stages/os-patching/verification/baseline-diff.ts';
+import { diffMachineHealthAgainstBaseline } from '../../../src/stages/os-patching/verification/baseline-diff.ts';
 import {
   filterPackagesNeedingRestart,
   listMachineRestartReasons,
@@ -21,14 +21,17 @@ test('restarts only for packages that need it, and never restarts a container fo
 test('reports missing items and unreadable lists, but not new items', () => {
   const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
   const nothing = { regressions: [], beyondRollback: [], notAutostarted: [] };
-  assert.deepEqual(diffMachineBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
+  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
   const lasting = ['failed b.service'];
-  assert.deepEqual(diffMachineBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
-    ...nothing,
-    regressions: ['service b.service is not running', 'b.service has failed'],
-  });
-  assert.deepEqual(diffMachineBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
-  assert.deepEqual(diffMachineBaselines(before, { services: before.services, failed: before.failed }), {
+  assert.deepEqual(
+    diffMachineHealthAgainstBaseline(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }),
+    {
+      ...nothing,
+      regressions: ['service b.service is not running', 'b.service has failed'],
+    },
+  );
+  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
+  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { services: before.services, failed: before.failed }), {
     ...nothing,
     beyondRollback: ['the list of ports can no longer be read'],
   });
@@ -44,7 +47,9 @@ test('does not count an item that was started by hand as a regression', () => {
     lasting: [],
   };
   const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
-  const { regressions, beyondRollback, notAutostarted } = diffMachineBaselines(before, now, { disks: (name) => `not so: ${name}` });
+  const { regressions, beyondRollback, notAutostarted } = diffMachineHealthAgainstBaseline(before, now, {
+    disks: (name) => `not so: ${name}`,
+  });
   assert.deepEqual(regressions, []);
   assert.deepEqual(beyondRollback, ['not so: sda calls itself healthy']);
   assert.deepEqual(notAutostarted, [
@@ -54,7 +59,7 @@ test('does not count an item that was started by hand as a regression', () => {
     'fwupd-refresh.service has failed',
   ]);
   const { lasting: _, ...ofEarlierRelease } = before;
-  assert.deepEqual(diffMachineBaselines(ofEarlierRelease, now).regressions, []);
+  assert.deepEqual(diffMachineHealthAgainstBaseline(ofEarlierRelease, now).regressions, []);
 });
 
 test('needs a restart for packages installed since boot, except for a kernel in a container', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listDownstreamDevices, sortDownstreamFirst, listUplinkChain } from '../../../src/model/network/network-device.ts';
+import { listDownstreamDevices, sortDevicesDownstreamFirst, listUpstreamDevices } from '../../../src/model/network/network-device.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { assessDeviceOutage } from '../../../src/stages/unifi/outage-impact.ts';
@@ -148,12 +148,12 @@ test('orders downstream devices first in any topology, including uplink loops', 
       const above = isCircle ? random.int(size) : at === 0 ? undefined : random.int(at);
       return { mac: `${at}`, kind: 'switch' as const, ...(above === undefined ? {} : { uplink: `${above}` }) };
     });
-    const order = sortDownstreamFirst(all, all).map(({ mac }) => mac);
+    const order = sortDevicesDownstreamFirst(all, all).map(({ mac }) => mac);
     assert.deepEqual([...order].sort(), all.map(({ mac }) => mac).sort());
     if (isCircle) continue;
     for (const { mac } of all) {
       for (const one of listDownstreamDevices(mac, all)) assert.ok(order.indexOf(one) < order.indexOf(mac));
-      assert.equal(listUplinkChain(mac, all).at(-1) ?? '0', '0');
+      assert.equal(listUpstreamDevices(mac, all).at(-1) ?? '0', '0');
     }
   }
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCachingLoginVerifier } from '../../../src/web/auth/login-cache.ts';
 import { verifyLogin } from '../../../src/web/auth/login.ts';
-import { HttpRequestError, type Http, type HttpResponse } from '../../../src/ports/http.ts';
+import { HttpRequestError, type HttpClient, type HttpResponse } from '../../../src/ports/http.ts';
 import { createTicket } from '../fake-proxmox-login.ts';
 
 const rights: HttpResponse = { status: 200, headers: {}, body: '{"data":{"/nodes":{"Sys.Audit":1}}}' };
@@ -14,7 +14,9 @@ function logins() {
   let answer: () => Promise<HttpResponse> = () => Promise.resolve(rights);
   let asked = 0;
   const clock = { now: () => nowMs, elapsed: () => nowMs };
-  const http: Http = { send: ({ url }) => (url.includes('/cluster/resources') ? Promise.resolve(noGuests) : ((asked += 1), answer())) };
+  const http: HttpClient = {
+    send: ({ url }) => (url.includes('/cluster/resources') ? Promise.resolve(noGuests) : ((asked += 1), answer())),
+  };
   const listResources = () => Promise.resolve({ nodes: [], guests: [] });
   const loginOf = createCachingLoginVerifier(clock, (ticket, from) => verifyLogin({ http, clock }, ticket, from, listResources));
   return {

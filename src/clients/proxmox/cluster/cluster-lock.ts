@@ -13,7 +13,7 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../core/command.ts';
-import { lenientNumber, parseJsonOutput } from '../../core/lenient-json.ts';
+import { lenientNumberSchema, parseJsonOutput } from '../../core/lenient-json.ts';
 import { isFileNotFound, optionalFileQuery, type Query } from '../../core/query.ts';
 
 const lockFolder = '/etc/pve/priv/lock/proxroll';
@@ -67,26 +67,26 @@ async function runIgnoringMissingFile(hostShell: HostShell, command: ShellComman
   if (result.exitCode !== 0 && !isFileNotFound(result)) throw new CommandFailedError(hostShell.host.name, command.argv, result);
 }
 
-const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.string(), sinceMs: lenientNumber });
+const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.string(), sinceMs: lenientNumberSchema });
 
 /**
  * Reads the file that names the lock holder, or returns `free` if there is none. The result is only a hint: the file is written after the
  * lock is taken, and may remain after the lock has expired.
  */
-export const lockHolderQuery: Query<ClusterLockHolder | 'free'> = optionalFileQuery(
+export const clusterLockHolderQuery: Query<ClusterLockHolder | 'free'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', holderFile),
   'free',
   (text, source) => parseJsonOutput(holderSchema, text, source),
 );
 
 /** Records who holds the lock, so that other nodes can name the holder in their messages. */
-export async function writeLockHolder(hostShell: HostShell, holder: ClusterLockHolder): Promise<void> {
+export async function writeClusterLockHolderFile(hostShell: HostShell, holder: ClusterLockHolder): Promise<void> {
   await runCommandOrThrow(hostShell, {
     ...mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'tee', holderFile),
     stdin: `${JSON.stringify(holder)}\n`,
   });
 }
 
-export async function removeLockHolder(hostShell: HostShell): Promise<void> {
+export async function removeClusterLockHolderFile(hostShell: HostShell): Promise<void> {
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rm', '-f', holderFile));
 }

@@ -5,7 +5,14 @@ import type { GuestFacts, GuestStatus } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { PvestatdNodeStatus } from './status-broadcast.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, splitAndSortList, optionalJsonField } from '../../core/lenient-json.ts';
+import {
+  lenientBooleanSchema,
+  lenientNumberSchema,
+  lenientStringSchema,
+  jsonQuery,
+  splitAndSortList,
+  optionalJsonField,
+} from '../../core/lenient-json.ts';
 import { isSharedStorageType, pveshGetCommand } from '../pvesh.ts';
 import type { Query } from '../../core/query.ts';
 
@@ -33,15 +40,15 @@ export interface NodeResource extends Omit<PvestatdNodeStatus, 'writtenAtS'> {
 
 const guestSchema = z.object({
   type: z.enum(['qemu', 'lxc']),
-  vmid: lenientNumber,
+  vmid: lenientNumberSchema,
   node: z.string().min(1),
-  name: optionalJsonField(lenientString),
+  name: optionalJsonField(lenientStringSchema),
   status: optionalJsonField(z.string()),
-  maxmem: optionalJsonField(lenientNumber),
-  mem: optionalJsonField(lenientNumber),
-  memhost: optionalJsonField(lenientNumber),
-  template: optionalJsonField(lenientBoolean),
-  tags: optionalJsonField(lenientString),
+  maxmem: optionalJsonField(lenientNumberSchema),
+  mem: optionalJsonField(lenientNumberSchema),
+  memhost: optionalJsonField(lenientNumberSchema),
+  template: optionalJsonField(lenientBooleanSchema),
+  tags: optionalJsonField(lenientStringSchema),
   lock: optionalJsonField(z.string()),
   pool: optionalJsonField(z.string()),
 });
@@ -50,22 +57,22 @@ const nodeSchema = z.object({
   type: z.literal('node'),
   node: z.string().min(1),
   status: optionalJsonField(z.string()),
-  mem: optionalJsonField(lenientNumber),
-  maxmem: optionalJsonField(lenientNumber),
-  maxcpu: optionalJsonField(lenientNumber),
-  uptime: optionalJsonField(lenientNumber),
+  mem: optionalJsonField(lenientNumberSchema),
+  maxmem: optionalJsonField(lenientNumberSchema),
+  maxcpu: optionalJsonField(lenientNumberSchema),
+  uptime: optionalJsonField(lenientNumberSchema),
 });
 
 const storageSchema = z.object({
   type: z.literal('storage'),
   node: z.string().min(1),
-  storage: lenientString,
+  storage: lenientStringSchema,
   plugintype: optionalJsonField(z.string()),
-  shared: optionalJsonField(lenientBoolean),
+  shared: optionalJsonField(lenientBooleanSchema),
   status: optionalJsonField(z.string()),
   content: optionalJsonField(z.string()),
-  disk: optionalJsonField(lenientNumber),
-  maxdisk: optionalJsonField(lenientNumber),
+  disk: optionalJsonField(lenientNumberSchema),
+  maxdisk: optionalJsonField(lenientNumberSchema),
 });
 
 // Pools, networks and any types that later releases add are ignored.

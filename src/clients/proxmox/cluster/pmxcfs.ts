@@ -4,7 +4,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
 import { corosyncConfigQuery } from './corosync-config.ts';
-import { lenientBoolean, lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../core/lenient-json.ts';
 import {
   runQuery,
   nonEmptyLines,
@@ -39,9 +39,9 @@ export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
 
 const membersSchema = z.object({
   nodename: z.string().min(1),
-  cluster: optionalJsonField(z.object({ name: lenientString, version: lenientNumber, quorate: lenientBoolean })),
+  cluster: optionalJsonField(z.object({ name: lenientStringSchema, version: lenientNumberSchema, quorate: lenientBooleanSchema })),
   nodelist: optionalJsonField(
-    z.record(z.string(), z.object({ id: lenientNumber, online: lenientBoolean, ip: optionalJsonField(z.string()) })),
+    z.record(z.string(), z.object({ id: lenientNumberSchema, online: lenientBooleanSchema, ip: optionalJsonField(z.string()) })),
   ),
 });
 

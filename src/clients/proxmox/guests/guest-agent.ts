@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { CommandResult, Argv, ShellCommand } from '../../../ports/shell.ts';
-import { lenientBoolean, lenientNumber, optionalJsonField } from '../../core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, optionalJsonField } from '../../core/lenient-json.ts';
 
 export type GuestAgentExecResult =
   | { readonly kind: 'ended'; readonly answer: CommandResult }
@@ -23,14 +23,14 @@ const frozenResult: GuestAgentExecResult = {
 };
 
 export const agentExecStatusSchema = z.looseObject({
-  pid: optionalJsonField(lenientNumber),
-  exited: optionalJsonField(lenientBoolean),
-  exitcode: optionalJsonField(lenientNumber),
-  signal: optionalJsonField(lenientNumber),
+  pid: optionalJsonField(lenientNumberSchema),
+  exited: optionalJsonField(lenientBooleanSchema),
+  exitcode: optionalJsonField(lenientNumberSchema),
+  signal: optionalJsonField(lenientNumberSchema),
   'out-data': z.string().default(''),
   'err-data': z.string().default(''),
-  'out-truncated': optionalJsonField(lenientBoolean),
-  'err-truncated': optionalJsonField(lenientBoolean),
+  'out-truncated': optionalJsonField(lenientBooleanSchema),
+  'err-truncated': optionalJsonField(lenientBooleanSchema),
 });
 
 /**

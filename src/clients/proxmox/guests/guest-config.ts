@@ -3,7 +3,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume, MappedDevice } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { withLargeOutputLimit, readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
-import { getPropertyStringDefaultValue, getPropertyStringValue } from './property-string.ts';
+import { getPropertyStringUnnamedValue, getPropertyStringValue } from './property-string.ts';
 import { splitAndSortList } from '../../core/lenient-json.ts';
 import { listRequiredHostPaths } from './required-paths.ts';
 import { rawQuery, nonEmptyLines, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
@@ -141,7 +141,7 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
     ...(snapshots.length === 0 ? {} : { snapshots }),
     ...(heldImages.length === 0 ? {} : { heldImages }),
     ...omitUndefined({
-      machine: getPropertyStringDefaultValue(values.get('machine') ?? '', 'type'),
+      machine: getPropertyStringUnnamedValue(values.get('machine') ?? '', 'type'),
       hugepages: values.get('hugepages'),
       agent: kind === 'qemu' ? values.get('agent') : undefined,
       createdAtMs: parseInteger(getPropertyStringValue(values.get('meta') ?? '', 'ctime'), 1000),
@@ -189,7 +189,7 @@ function listSnapshotImages(lines: readonly string[]): readonly GuestVolume[] {
 function parseMappedDevice(key: string, value: string): MappedDevice | undefined {
   const [, deviceType] = /^(hostpci|usb|virtiofs)\d+$/.exec(key) ?? [];
   if (deviceType === undefined) return undefined;
-  const mapping = deviceType === 'virtiofs' ? getPropertyStringDefaultValue(value, 'dirid') : getPropertyStringValue(value, 'mapping');
+  const mapping = deviceType === 'virtiofs' ? getPropertyStringUnnamedValue(value, 'dirid') : getPropertyStringValue(value, 'mapping');
   return mapping === undefined
     ? undefined
     : { key, kind: deviceType === 'hostpci' ? 'pci' : deviceType === 'usb' ? 'usb' : 'dir', mapping };
@@ -230,7 +230,7 @@ function parseCurrentSection(lines: readonly string[]): readonly (readonly [key:
 
 function parseVmVolume(key: string, value: string): GuestVolume | undefined {
   if (!/^(ide\d+|sata\d+|scsi\d+|virtio\d+|efidisk\d+|tpmstate\d+|unused\d+|vmstate)$/.test(key)) return undefined;
-  const volume = getPropertyStringDefaultValue(value, 'file');
+  const volume = getPropertyStringUnnamedValue(value, 'file');
   if (volume === undefined || volume === 'none') return undefined;
   return { key, ...parseStorageName(volume), volume, use: classifyVmVolume(key, value, volume), ...parseVolumeOptions(value, volume) };
 }
@@ -243,7 +243,7 @@ function classifyVmVolume(key: string, value: string, volume: string): GuestVolu
 
 function parseContainerVolume(key: string, value: string): GuestVolume | undefined {
   if (!/^(rootfs|mp\d+|unused\d+)$/.test(key)) return undefined;
-  const volume = getPropertyStringDefaultValue(value, 'volume');
+  const volume = getPropertyStringUnnamedValue(value, 'volume');
   if (volume === undefined) return undefined;
   const use = volume.startsWith('/') ? 'bind-mount' : 'disk';
   return { key, ...parseStorageName(volume), volume, use, ...parseVolumeOptions(value, volume) };
@@ -283,12 +283,12 @@ function preventsLiveMigration(kind: GuestKind, key: string, value: string): boo
   // A container's devices do not count here, because they usually exist on other nodes too. Whether they do is checked separately, through
   // `GuestConfig.needs`.
   if (kind === 'lxc') return false;
-  if (/^usb\d+$/.test(key)) return getPropertyStringDefaultValue(value, 'host') !== 'spice';
+  if (/^usb\d+$/.test(key)) return getPropertyStringUnnamedValue(value, 'host') !== 'spice';
   if (/^serial\d+$/.test(key)) return value !== 'socket';
   return /^(hostpci\d+|parallel\d+|virtiofs\d+|ivshmem|amd-sev|intel-tdx)$/.test(key);
 }
 
 /** Returns a VM's CPU type. If the config names no type, Proxmox VE uses `kvm64`. */
 function parseCpuType(value: string | undefined): string {
-  return (value === undefined ? undefined : getPropertyStringDefaultValue(value, 'cputype')) ?? 'kvm64';
+  return (value === undefined ? undefined : getPropertyStringUnnamedValue(value, 'cputype')) ?? 'kvm64';
 }

@@ -3,12 +3,12 @@
  * that the caller can run them in a transient systemd unit.
  */
 import { getGuestCliTool, type GuestStatus } from '../../../model/guests/guest.ts';
-import type { Argv, ShellCommand, GuestAccessViaNode } from '../../../ports/shell.ts';
+import type { Argv, ShellCommand, GuestExecRoute } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../core/command.ts';
 import { parseGuestStatus } from '../cluster/cluster-resources.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../core/query.ts';
 
-type Guest = Pick<GuestAccessViaNode, 'kind' | 'vmid'>;
+type Guest = Pick<GuestExecRoute, 'kind' | 'vmid'>;
 
 export type GuestStatusOnNode =
   /** The guest has moved to another node or was deleted. The tools print the same message in both cases. */

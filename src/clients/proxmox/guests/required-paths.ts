@@ -3,7 +3,7 @@
  * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and LXC.
  */
 import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
-import { getPropertyStringDefaultValue, getPropertyStringValue } from './property-string.ts';
+import { getPropertyStringUnnamedValue, getPropertyStringValue } from './property-string.ts';
 
 type Keys = readonly (readonly [key: string, value: string])[];
 
@@ -30,7 +30,7 @@ function listVmPaths(key: string, value: string): readonly RequiredHostPath[] {
   if (key === 'args')
     return [...new Set(findPathsInQemuArgs(value))].map((path) => ({ key, path, kind: isSystemPath(path) ? 'system' : 'file' }));
   if (key === 'rng0') {
-    const source = getPropertyStringDefaultValue(value, 'source') ?? '';
+    const source = getPropertyStringUnnamedValue(value, 'source') ?? '';
     return source === '/dev/hwrng' ? [{ key, path: source, kind: 'system' }] : [];
   }
   const rom = /^hostpci\d+$/.test(key) ? getPropertyStringValue(value, 'romfile') : undefined;
@@ -56,7 +56,7 @@ const readByLxc = /^lxc\.(include|seccomp\.profile|mount\.fstab|seccomp|mount)$/
 function listContainerPaths(key: string, value: string): readonly RequiredHostPath[] {
   const [first = ''] = value.split(/\s+/);
   if (/^dev\d+$/.test(key)) {
-    const path = getPropertyStringDefaultValue(value, 'path') ?? '';
+    const path = getPropertyStringUnnamedValue(value, 'path') ?? '';
     return path.startsWith('/') ? [{ key, path, kind: 'system' }] : [];
   }
   if (key === 'lxc.mount.entry') return parseMountEntry(key, value);

@@ -16,9 +16,9 @@ export interface TlsKeyPairPaths {
   readonly owner?: string;
 }
 
-export type KeyPairSlot = 'now' | 'next' | 'before';
+export type KeyPairGeneration = 'now' | 'next' | 'before';
 
-function getGenerationPath(path: string, generation: KeyPairSlot): string {
+function getGenerationPath(path: string, generation: KeyPairGeneration): string {
   const nameStart = path.lastIndexOf('/') + 1;
   return generation === 'now' ? path : `${path.slice(0, nameStart)}.${path.slice(nameStart)}.proxroll-${generation}`;
 }
@@ -146,7 +146,7 @@ export function pendingPublicKeyQuery(files: TlsKeyPairPaths): Query<string | un
 export const printCertificatesScript = `[ -e "$1" ] || exit 0; sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/p' "$1"`;
 
 /** Reads the certificates in the current, next or previous certificate file. The result is empty if the file does not exist. */
-export function certificateFileQuery({ certificate }: TlsKeyPairPaths, generation: KeyPairSlot): Query<string> {
+export function certificateFileQuery({ certificate }: TlsKeyPairPaths, generation: KeyPairGeneration): Query<string> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, generation)),
     (text) => text,
@@ -154,7 +154,7 @@ export function certificateFileQuery({ certificate }: TlsKeyPairPaths, generatio
 }
 
 /** Reads a private key, which must never be logged. The result is `undefined` if the file does not exist. */
-export function privateKeyQuery(files: TlsKeyPairPaths, generation: KeyPairSlot): Query<string | undefined> {
+export function privateKeyQuery(files: TlsKeyPairPaths, generation: KeyPairGeneration): Query<string | undefined> {
   const path = generation === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, generation);
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), undefined, (text) => text);
 }
@@ -170,7 +170,7 @@ async function savePemFile(hostShell: HostShell, path: string, text: string, uma
   });
 }
 
-export async function saveNextCertificate(hostShell: HostShell, files: TlsKeyPairPaths, certificate: string): Promise<void> {
+export async function savePendingCertificate(hostShell: HostShell, files: TlsKeyPairPaths, certificate: string): Promise<void> {
   const isSingleFile = files.key === files.certificate;
   await savePemFile(
     hostShell,
@@ -218,7 +218,7 @@ export const installKeyPairScript = [
  * Replaces the live key and certificate with the new ones. It is safe to call this twice. The certificate is installed last, so if the new
  * certificate is in place, the new key is too.
  */
-export async function installNextKeyPair(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
+export async function installPendingKeyPair(hostShell: HostShell, files: TlsKeyPairPaths): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [
     path,
     getGenerationPath(path, 'next'),

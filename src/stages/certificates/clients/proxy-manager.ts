@@ -8,9 +8,9 @@ import { parseCertificateChain } from '../x509.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PasswordCredentials } from '../../../model/network/credentials.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
+import type { HttpClient, HttpResponse, HttpRequest } from '../../../ports/http.ts';
 import { optionalJsonField } from '../../../clients/core/lenient-json.ts';
-import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
+import { parseJsonResponse, truncateWithEllipsis, sendWebServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface ProxyManagerCertificate {
   readonly id: number;
@@ -97,7 +97,7 @@ export class ProxyManagerClient {
   constructor(
     private readonly origin: string,
     private readonly account: PasswordCredentials,
-    private readonly http: Http,
+    private readonly http: HttpClient,
     private readonly session = new ProxyManagerSession(),
   ) {}
 
@@ -268,7 +268,7 @@ export class ProxyManagerClient {
     const headers = { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': type }), ...authHeaders };
     const url = `${this.origin}/api${path}`;
     const { trusts } = this.account;
-    return sendServiceRequest(
+    return sendWebServiceRequest(
       this.http,
       {
         method,

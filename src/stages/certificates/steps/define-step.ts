@@ -1,9 +1,9 @@
 /** Defines a step that works on one certificate. Its server is looked up before every call, because a guest may have migrated. */
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../../config/sections/certificates.ts';
-import type { StepRecoveryData } from '../../../model/run/event.ts';
+import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { StepTraits } from '../../../model/plan/step-traits.ts';
+import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
@@ -17,7 +17,7 @@ export interface CertificateStepInput {
   readonly target: CertificateTarget;
 }
 
-export interface CertificateStepDefinition<R extends StepRecoveryData> {
+export interface CertificateStepDefinition<R extends StepCrashRecoveryData> {
   remember?(input: CertificateStepInput): Promise<R>;
   run(input: CertificateStepInput, memo: R): Promise<void>;
   satisfied(input: CertificateStepInput, memo: R): Promise<StepProbeResult>;
@@ -29,8 +29,8 @@ export interface CertificateStepDefinition<R extends StepRecoveryData> {
  *
  * @param what - The end of the failure headline, such as `was not renewed`.
  */
-export function defineCertificateStep<R extends StepRecoveryData>(
-  traits: Omit<StepTraits, 'attempts' | 'work'>,
+export function defineCertificateStep<R extends StepCrashRecoveryData>(
+  traits: Omit<StepKindProperties, 'attempts' | 'work'>,
   what: string,
   { remember, run, satisfied }: CertificateStepDefinition<R>,
 ): MachineStepHandler {

@@ -8,7 +8,7 @@ import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { parseCertificateChain } from '../x509.ts';
 import { getInstalledCertificate, fetchServedCertificates, listServedCertificateMismatches } from '../served-certificates.ts';
 import { defineCertificateStep } from './define-step.ts';
@@ -27,8 +27,8 @@ export type CertificateDeploymentRecord = {
 };
 
 /** Returns the state that the deploy step saved in the journal, or `undefined` if that step has not started yet. */
-export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeploymentRecord | undefined {
-  return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeploymentRecord | undefined;
+export function getCertificateDeploymentRecord(step: MachineStep, context: RunContext): CertificateDeploymentRecord | undefined {
+  return getStepRecoveryData(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeploymentRecord | undefined;
 }
 
 export const deployCertificateHandler = defineCertificateStep<CertificateDeploymentRecord>(
@@ -69,11 +69,12 @@ export const restoreCertificateHandler = defineCertificateStep(
   'could not be restored',
   {
     run: async ({ context, target, step }) => {
-      if (getInstalledCertificate(target)?.fingerprint !== getCertificateDeployment(step, context)?.before) await target.restorePrevious();
+      if (getInstalledCertificate(target)?.fingerprint !== getCertificateDeploymentRecord(step, context)?.before)
+        await target.restorePrevious();
       await target.reload();
     },
     satisfied: async ({ context, target, step }) => {
-      const { before = '', names = [], shown = [] } = getCertificateDeployment(step, context) ?? {};
+      const { before = '', names = [], shown = [] } = getCertificateDeploymentRecord(step, context) ?? {};
       if (getInstalledCertificate(target)?.fingerprint !== before)
         return { yes: false, seen: 'the new certificate is still installed', again: true };
       const served = await fetchServedCertificates(target, context.runtime.ports.net);
@@ -123,7 +124,7 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
     remember: ({ context, target, step }) =>
       Promise.resolve({
         fingerprint: getInstalledCertificate(target)?.fingerprint ?? '',
-        first: getCertificateDeployment(step, context)?.before === '',
+        first: getCertificateDeploymentRecord(step, context)?.before === '',
       }),
     run: async ({ context, target, step }, { fingerprint }) => {
       const { net, clock } = context.runtime.ports;

@@ -5,7 +5,7 @@ import {
   certificateFileQuery,
   deleteUnusedKeyFiles,
   inspectSigningRequest,
-  saveNextCertificate,
+  savePendingCertificate,
   pendingPublicKeyQuery,
   createKeyAndSigningRequest,
 } from '../clients/key-files.ts';
@@ -17,12 +17,12 @@ import {
   findCertificateProblems,
   findSigningRequestProblems,
   isSelfSignedCertificate,
-  formatRemainingValidity,
+  formatCertificateTimeLeft,
   findIssuerChain,
   getCertificateRenewalReason,
 } from '../x509.ts';
 import { signWithConfiguredCa } from '../signing.ts';
-import { getOwnNodeShell } from '../resolve-host.ts';
+import { getLocalNodeShell } from '../resolve-host.ts';
 import { CertificateTargetError } from '../targets/target.ts';
 import { defineCertificateStep } from './define-step.ts';
 
@@ -40,7 +40,7 @@ export const issueCertificateHandler = defineCertificateStep(
       // The signing request comes from another machine, and a CA signs whatever it is given, so the request is validated on the local node
       // first.
       const request = await inspectSigningRequest(
-        getOwnNodeShell(lookup),
+        getLocalNodeShell(lookup),
         await createKeyAndSigningRequest(hostShell, files, settings.names),
       );
       const requestProblems =
@@ -70,7 +70,7 @@ export const issueCertificateHandler = defineCertificateStep(
       if (leaf === undefined || authority === undefined) throw new Error('a validated certificate could not be parsed');
       // If the signing CA is an intermediate, its certificate is added to the chain, because clients have only the root certificate.
       const chain = intermediates.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : intermediates;
-      await saveNextCertificate(hostShell, files, [leaf, ...chain].map(({ pem }) => pem).join(''));
+      await savePendingCertificate(hostShell, files, [leaf, ...chain].map(({ pem }) => pem).join(''));
       const expiringIssuer = findIssuerChain(certificate, parseCertificateChain(root) ?? [])?.find(
         ({ validUntilMs: untilMs }) => untilMs < leaf.validUntilMs,
       );
@@ -85,7 +85,7 @@ export const issueCertificateHandler = defineCertificateStep(
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the CA issued a certificate that is valid for only ${formatRemainingValidity(leaf.validUntilMs - nowMs)}`,
+          what: `the CA issued a certificate that is valid for only ${formatCertificateTimeLeft(leaf.validUntilMs - nowMs)}`,
           next: "raise the CA's maximum lifetime (step-ca: maxTLSCertDuration), or run proxroll more often",
         });
     },

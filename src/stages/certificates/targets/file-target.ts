@@ -1,5 +1,5 @@
 /** Deploys a certificate as files, for any server that has a reload command, such as nginx, HAProxy or Postfix. */
-import { certificateFileQuery, restorePreviousKeyPair, installNextKeyPair } from '../clients/key-files.ts';
+import { certificateFileQuery, restorePreviousKeyPair, installPendingKeyPair } from '../clients/key-files.ts';
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import {
   commandTimeoutsMs,
@@ -54,7 +54,7 @@ export async function openFileCertificateTarget(
     // A wildcard is not the name of a real host, so it cannot be probed.
     names: names.filter((name) => !name.startsWith('*')),
     unconfiguredNames: [],
-    installNext: () => installNextKeyPair(hostShell, files),
+    installNext: () => installPendingKeyPair(hostShell, files),
     restorePrevious: () => restorePreviousKeyPair(hostShell, files),
     reload: async () => {
       if (test !== undefined) await run(readOnlyCommand(commandTimeoutsMs.systemd, ...test));

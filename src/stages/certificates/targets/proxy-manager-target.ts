@@ -18,7 +18,7 @@ import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { NginxProxyManagerConfig } from '../../../config/sections/certificates.ts';
 import { parseCertificateChain, certificateNameCovers, findKeyPairProblem } from '../x509.ts';
 import { resolveHostAddress } from './file-target.ts';
-import { resolveCertificateHost, getOwnNodeShell, type CertificateHostLookupContext } from '../resolve-host.ts';
+import { resolveCertificateHost, getLocalNodeShell, type CertificateHostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
 
 /** New keys are kept in this folder on the local node until they are uploaded. */
@@ -45,7 +45,7 @@ export async function openProxyManagerTarget(
       'let that account see all items: Users > Edit Permissions > Item Visibility',
     );
   const files: TlsKeyPairPaths = { certificate: `${stagingFolder}/${name}/certificate.pem`, key: `${stagingFolder}/${name}/key.pem` };
-  const hostShell = getOwnNodeShell(lookup);
+  const hostShell = getLocalNodeShell(lookup);
   const hosts = (entry?.hosts ?? []).filter(({ served }) => served);
   const servedNames = [...new Set(hosts.flatMap((proxyHost) => proxyHost.names))];
   // A stream (a port forward in Nginx Proxy Manager) has no host names, so its clients may use any of the configured names.

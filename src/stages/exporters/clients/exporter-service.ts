@@ -117,13 +117,13 @@ export function processCommandLineQuery(pid: number): Query<string> {
 export const fetchMetricsScript =
   'exec 3<>"/dev/tcp/$1/$2" || exit 7; printf "GET /metrics HTTP/1.0\\r\\nHost: %s\\r\\n\\r\\n" "$1" >&3; IFS= read -r first <&3; printf "%s\\n" "$first"; grep -a "^$3{" <&3; exit 0';
 
-export interface MetricsResponse {
+export interface ExporterMetricsResponse {
   /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly isExpectedExporter: boolean;
 }
 
-export function exporterMetricsQuery(kind: ExporterName, address: string, port: number): Query<MetricsResponse> {
+export function exporterMetricsQuery(kind: ExporterName, address: string, port: number): Query<ExporterMetricsResponse> {
   const name = `${kind}_exporter_build_info`;
   const argv = ['timeout', '10', 'bash', '-c', fetchMetricsScript, 'metrics', assertNotCliOption(address), `${port}`, name] as const;
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, ...argv), ({ exitCode, stdout }, _source, fail) => {

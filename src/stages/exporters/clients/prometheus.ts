@@ -3,7 +3,7 @@
  */
 import { z } from 'zod';
 import type { AuthorizationHeaderCredentials } from '../../../model/network/credentials.ts';
-import { HttpRequestError, type Http } from '../../../ports/http.ts';
+import { HttpRequestError, type HttpClient } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface PrometheusTarget {
@@ -41,7 +41,7 @@ export interface PrometheusConnection extends AuthorizationHeaderCredentials {
 
 export async function fetchPrometheusTargets(
   { server, authorization, trusts }: PrometheusConnection,
-  http: Http,
+  http: HttpClient,
 ): Promise<readonly PrometheusTarget[]> {
   const response = await http
     .send({

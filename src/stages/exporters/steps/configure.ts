@@ -7,13 +7,13 @@ import {
   daemonReloadCommand,
   replaceFileOnHost,
 } from '../clients/exporter-service.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import type { StepRecoveryData } from '../../../model/run/event.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { getExporterFilesToWrite, exporterRunsWithConfiguredFlags } from '../exporter-state.ts';
 import { assertExporterPortFree } from './install.ts';
-import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
+import { resolveHostAndReadExporterState, type ExporterWithHostShell } from './locate.ts';
 
-export const exporterConfigStepTraits = {
+export const exporterConfigStepDefaults = {
   deadlineKeys: ['maintenance'],
   attempts: 'other',
   usuallyS: 5,
@@ -21,7 +21,7 @@ export const exporterConfigStepTraits = {
 } as const;
 
 /** The exporter's settings before the change. They are saved in the journal, so that a failed change can be undone. */
-export interface PreviousExporterSettings extends StepRecoveryData {
+export interface PreviousExporterSettings extends StepCrashRecoveryData {
   readonly defaults: string;
   readonly hadPatience: boolean;
   readonly ran: boolean;
@@ -29,7 +29,7 @@ export interface PreviousExporterSettings extends StepRecoveryData {
 }
 
 export const configureExporterHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'the exporter to run with its new settings' },
+  traits: { ...exporterConfigStepDefaults, awaited: 'the exporter to run with its new settings' },
   pollMs: 2000,
   remember: async (step, context): Promise<PreviousExporterSettings> => {
     const { state } = await assertExporterPortFree(step, context);
@@ -37,7 +37,7 @@ export const configureExporterHandler: MachineStepHandler = {
     return { defaults, hadPatience: patience !== undefined, ran: service.is === 'running', started: service.starts === 'yes' };
   },
   run: async (step, _memo, context) => {
-    const { hostShell, id, state } = await locateAndReadExporter(step, context);
+    const { hostShell, id, state } = await resolveHostAndReadExporterState(step, context);
     const due = getExporterFilesToWrite(id, state);
     for (const [path, text] of Object.entries(due)) {
       await replaceFileOnHost(hostShell, path, text);
@@ -49,7 +49,7 @@ export const configureExporterHandler: MachineStepHandler = {
       await restartExporter(hostShell, id);
   },
   probe: async (step, _memo, context) => {
-    const { id, state } = await locateAndReadExporter(step, context);
+    const { id, state } = await resolveHostAndReadExporterState(step, context);
     if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
       return { yes: false, seen: 'the settings have not been written yet', again: true };
     if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
@@ -60,7 +60,7 @@ export const configureExporterHandler: MachineStepHandler = {
       ? { yes: true }
       : { yes: false, seen: 'the exporter is still running with its old settings', again: true };
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'rejoin.deadline',
     (node) => `${node} could not be configured in time`,
     'check the service on that machine, then: proxroll run --stage exporters',
@@ -68,7 +68,7 @@ export const configureExporterHandler: MachineStepHandler = {
 };
 
 /** The failed state is reset first, because systemd's start rate limit would otherwise refuse the restart. */
-export async function restartExporter(hostShell: HostShell, { kind }: LocatedExporter['id']): Promise<void> {
+export async function restartExporter(hostShell: HostShell, { kind }: ExporterWithHostShell['id']): Promise<void> {
   await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
   await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'restart'));
 }

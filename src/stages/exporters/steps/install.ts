@@ -14,13 +14,13 @@ import { runQuery, runQueries } from '../../../clients/core/query.ts';
 import { exporterUnitName, packageListRefreshUnitName } from '../../../clients/linux/unit-names.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
-import { removeDpkgRepairUnit, checkDpkgRepair, startDpkgRepair } from '../../debian/dpkg-repair.ts';
+import { removeDpkgRepairUnit, checkDpkgRepairJob, startDpkgRepair } from '../../debian/dpkg-repair.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
@@ -30,23 +30,27 @@ import {
   buildJobStillRunningResult,
 } from '../../debian/systemd-job.ts';
 import { findExporterPortConflict } from '../exporter-state.ts';
-import { locateAndReadExporter, locateExporter, type LocatedExporter } from './locate.ts';
+import { resolveHostAndReadExporterState, resolveExporterHostShell, type ExporterWithHostShell } from './locate.ts';
 
 const refreshListsHandler = createAptRefreshHandler();
 
-export const refreshExporterListsHandler: MachineStepHandler = {
-  traits: traitsByStepKind.refresh,
+export const refreshExporterPackageListsHandler: MachineStepHandler = {
+  traits: propertiesByStepKind.refresh,
   run: async (step, _memo, context) =>
-    startSystemdJob((await locateExporter(step, context)).hostShell, packageListRefreshUnitName(context.state().run), aptUpdateArgv()),
+    startSystemdJob(
+      (await resolveExporterHostShell(step, context)).hostShell,
+      packageListRefreshUnitName(context.state().run),
+      aptUpdateArgv(),
+    ),
   probe: async (step, memo, context) => {
-    const { id } = await locateExporter(step, context);
+    const { id } = await resolveExporterHostShell(step, context);
     return refreshListsHandler.probe({ node: id.on }, memo, context);
   },
   onTimeout: (step, seen, next) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, seen, next),
 };
 
 export const installExporterHandler: MachineStepHandler = {
-  traits: { ...traitsByStepKind.upgrade, awaited: 'apt-get install to finish', usuallyS: 20 },
+  traits: { ...propertiesByStepKind.upgrade, awaited: 'apt-get install to finish', usuallyS: 20 },
   remember: async (step, context) => {
     const { hostShell, id } = await assertExporterPortFree(step, context);
     const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
@@ -54,10 +58,10 @@ export const installExporterHandler: MachineStepHandler = {
     return { whole: audit.known && audit.value === '' };
   },
   run: async (step, { whole }, context) => {
-    const { hostShell, id } = await locateExporter(step, context);
+    const { hostShell, id } = await resolveExporterHostShell(step, context);
     const unit = exporterUnitName(id.kind, context.state().run);
     if ((await readSystemdJobState(hostShell, unit)).kind === 'working') return;
-    const repair = await checkDpkgRepair(id.on, context);
+    const repair = await checkDpkgRepairJob(id.on, context);
     if (typeof repair === 'object') return;
     const audit = await runQuery(hostShell, dpkgAuditQuery);
     if (wasDpkgBusyDuringAudit(audit)) return;
@@ -73,12 +77,12 @@ export const installExporterHandler: MachineStepHandler = {
     if (repair === 'over') await removeDpkgRepairUnit(id.on, context);
   },
   probe: async (step, _memo, context) => {
-    const { hostShell, id } = await locateExporter(step, context);
+    const { hostShell, id } = await resolveExporterHostShell(step, context);
     const unit = exporterUnitName(id.kind, context.state().run);
     const state = await readSystemdJobState(hostShell, unit);
     if (state.kind === 'working') return buildJobStillRunningResult(unit, id.on);
     if (state.kind === 'absent') {
-      const repair = await checkDpkgRepair(id.on, context);
+      const repair = await checkDpkgRepairJob(id.on, context);
       if (typeof repair === 'object') return repair;
     }
     const packageState = await runQuery(hostShell, exporterPackageQuery(id.kind));
@@ -102,7 +106,7 @@ export const installExporterHandler: MachineStepHandler = {
       next: `on ${id.on}: ${formatDpkgRepairCommands('')}; then: proxroll run --stage exporters`,
     });
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
     (node) => `${node} was not installed in time`,
     'check what apt is doing on that machine, then: proxroll run --stage exporters',
@@ -113,7 +117,7 @@ export const installExporterHandler: MachineStepHandler = {
  * Returns whether proxroll may repair the partly installed packages. By default, proxroll repairs only packages that this installation step
  * left unfinished. With `repair_dpkg: always`, it repairs any package.
  */
-function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean: boolean, { runtime }: RunContext): boolean {
+function mayRepair(audit: string, { kind }: ExporterWithHostShell['id'], wasDpkgClean: boolean, { runtime }: RunContext): boolean {
   const { repair_dpkg: policy } = runtime.config;
   if (policy === 'always') return true;
   // The exporter's dependencies are not known here, so every library package is assumed to be a dependency.
@@ -124,7 +128,7 @@ function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean:
   );
 }
 
-function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: string): PauseError {
+function createUnfinishedPackagesPause({ on }: ExporterWithHostShell['id'], audit: string): PauseError {
   return new PauseError('upgrade.failed', {
     what: `the exporter was not installed, because dpkg on ${on} has unfinished packages`,
     seen: formatDpkgAudit(audit),
@@ -133,8 +137,8 @@ function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: str
 }
 
 /** @throws PauseError if another program uses the exporter's port. */
-export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof locateAndReadExporter> {
-  const exporter = await locateAndReadExporter(step, context);
+export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof resolveHostAndReadExporterState> {
+  const exporter = await resolveHostAndReadExporterState(step, context);
   const conflict = findExporterPortConflict(exporter.id, exporter.state);
   if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
@@ -144,6 +148,6 @@ export async function assertExporterPortFree(step: MachineStep, context: RunCont
   });
 }
 
-export function formatExporterPortConflictHint(kind: LocatedExporter['id']['kind']): string {
+export function formatExporterPortConflictHint(kind: ExporterWithHostShell['id']['kind']): string {
   return `stop that program, or choose another port with exporters.${kind}.listen, such as 192.0.2.0/24:9200`;
 }

@@ -2,11 +2,11 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ExporterRef, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { locateMachine } from '../../os-patching/steps/define-step.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
 import { readExporterState, type ExporterState } from '../exporter-state.ts';
 
-export interface LocatedExporter {
+export interface ExporterWithHostShell {
   readonly hostShell: HostShell;
   readonly id: ExporterRef;
 }
@@ -15,18 +15,18 @@ export interface LocatedExporter {
  * Returns a shell on the exporter's machine. If that machine is a guest, its node is looked up on every call, because the guest may have
  * migrated.
  */
-export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
+export async function resolveExporterHostShell(step: MachineStep, context: RunContext): Promise<ExporterWithHostShell> {
   const { exporter: id } = step;
   if (id === undefined) throw new Error(`step ${step.id} has no exporter`);
   const isNode = context.getClusterState().nodes.some(({ name }) => name === id.on);
-  if (!isNode) await locateMachine({ ...step, node: id.on }, context);
+  if (!isNode) await refreshMachineConnectionTarget({ ...step, node: id.on }, context);
   return { hostShell: getHostShell(context, id.on), id };
 }
 
-export async function locateAndReadExporter(
+export async function resolveHostAndReadExporterState(
   step: MachineStep,
   context: RunContext,
-): Promise<LocatedExporter & { readonly state: ExporterState }> {
-  const located = await locateExporter(step, context);
-  return { ...located, state: unwrapOrThrow(await readExporterState(located.hostShell, located.id)) };
+): Promise<ExporterWithHostShell & { readonly state: ExporterState }> {
+  const located = await resolveExporterHostShell(step, context);
+  return { ...located, state: unwrapQueryResultOrThrow(await readExporterState(located.hostShell, located.id)) };
 }

@@ -14,11 +14,11 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { exporterRunsWithConfiguredFlags, type ExporterState } from '../exporter-state.ts';
 import { describeExporterTimeout } from './verify.ts';
-import { exporterConfigStepTraits, restartExporter, type PreviousExporterSettings } from './configure.ts';
-import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
+import { exporterConfigStepDefaults, restartExporter, type PreviousExporterSettings } from './configure.ts';
+import { resolveHostAndReadExporterState, type ExporterWithHostShell } from './locate.ts';
 
 /** Plans the steps that undo a failed exporter change. Returns `undefined` if nothing was changed or if the exporter itself works. */
 export function planExporterUndo(
@@ -49,16 +49,16 @@ export function planExporterUndo(
 }
 
 function getPreviousSettings(step: Pick<MachineStep, 'kind' | 'node'>, context: RunContext): PreviousExporterSettings | undefined {
-  return getStepMemo(context.state(), getSiblingStepId(step, 'settings')) as PreviousExporterSettings | undefined;
+  return getStepRecoveryData(context.state(), getSiblingStepId(step, 'settings')) as PreviousExporterSettings | undefined;
 }
 
 export const restoreExporterSettingsHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'the previous settings to be restored', restoresNode: true },
+  traits: { ...exporterConfigStepDefaults, awaited: 'the previous settings to be restored', restoresNode: true },
   pollMs: 2000,
   remember: (step, context) => Promise.resolve(getPreviousSettings(step, context) ?? {}),
   run: async (step, memo, context) => {
     const before = memo as PreviousExporterSettings;
-    const { hostShell, id, state } = await locateAndReadExporter(step, context);
+    const { hostShell, id, state } = await resolveHostAndReadExporterState(step, context);
     const { kind } = id;
     if ((state.defaults ?? '') !== before.defaults) await replaceFileOnHost(hostShell, getExporterDefaultsPath(kind), before.defaults);
     if (state.patience !== undefined && !before.hadPatience) {
@@ -71,7 +71,7 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
     if (!before.ran) await stopExporter(hostShell, id);
   },
   probe: async (step, memo, context) => {
-    const { state } = await locateAndReadExporter(step, context);
+    const { state } = await resolveHostAndReadExporterState(step, context);
     const problem = findUnrestoredSetting(memo as PreviousExporterSettings, state);
     return problem === undefined ? { yes: true } : { yes: false, seen: problem, again: true };
   },
@@ -91,22 +91,22 @@ function findUnrestoredSetting(before: PreviousExporterSettings, state: Exporter
     : 'the exporter is not running with its previous settings';
 }
 
-async function stopExporter(hostShell: LocatedExporter['hostShell'], { kind }: LocatedExporter['id']): Promise<void> {
+async function stopExporter(hostShell: ExporterWithHostShell['hostShell'], { kind }: ExporterWithHostShell['id']): Promise<void> {
   await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'stop'));
   // Without the reset, systemd would keep listing the exporter as a failed unit.
   await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
 }
 
 export const disableExporterHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'the exporter service to stop', restoresNode: true },
+  traits: { ...exporterConfigStepDefaults, awaited: 'the exporter service to stop', restoresNode: true },
   pollMs: 2000,
   run: async (step, _memo, context) => {
-    const { hostShell, id } = await locateAndReadExporter(step, context);
+    const { hostShell, id } = await resolveHostAndReadExporterState(step, context);
     await runCommandOrThrow(hostShell, exporterServiceCommand(id.kind, 'disable'));
     await stopExporter(hostShell, id);
   },
   probe: async (step, _memo, context) => {
-    const { service } = (await locateAndReadExporter(step, context)).state;
+    const { service } = (await resolveHostAndReadExporterState(step, context)).state;
     return service.is === 'down' && service.starts !== 'yes'
       ? { yes: true }
       : { yes: false, seen: 'the exporter service is still running or enabled', again: true };

@@ -10,13 +10,13 @@ import type { StepProbeResult, MachineStepHandler } from '../../../engine/steps/
 import { getPrometheusConfig } from '../../../config/sections/exporters.ts';
 import { findExporterProblem, type ExporterState } from '../exporter-state.ts';
 import {
-  findScrapeProblem,
+  findPrometheusScrapeProblem,
   getExporterEndpoint,
   findTargetsOfExporter,
   readPrometheusTargets,
   type ExporterEndpoint,
 } from '../scrape-status.ts';
-import { locateAndReadExporter, type LocatedExporter } from './locate.ts';
+import { resolveHostAndReadExporterState, type ExporterWithHostShell } from './locate.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
 /** Verification gives up once it has seen the same problem for this long, because the problem is then unlikely to go away. */
@@ -49,7 +49,7 @@ export const verifyExporterHandler: MachineStepHandler = {
   pollMs: 2000,
   run: () => Promise.resolve(),
   probe: async (step, _memo, context) => {
-    const { hostShell, id, state } = await locateAndReadExporter(step, context);
+    const { hostShell, id, state } = await resolveHostAndReadExporterState(step, context);
     const problem = findExporterProblem(id, state);
     const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
     if (problem === undefined)
@@ -78,8 +78,8 @@ const systemdNoisePattern = /^(prometheus-\S+\.service: |Started |Starting |Stop
 
 /** Returns the exporter's last log line as a suffix for a message, or an empty string if the exporter is running. */
 async function readLastLogLine(
-  hostShell: LocatedExporter['hostShell'],
-  { kind }: LocatedExporter['id'],
+  hostShell: ExporterWithHostShell['hostShell'],
+  { kind }: ExporterWithHostShell['id'],
   { service }: ExporterState,
 ): Promise<string> {
   if (service.is === 'running') return '';
@@ -91,11 +91,11 @@ async function readLastLogLine(
   return last === undefined ? '' : `: ${last.trim()}`;
 }
 
-export const verifyScrapeHandler: MachineStepHandler = {
+export const verifyPrometheusScrapeHandler: MachineStepHandler = {
   traits: { ...about, awaited: 'Prometheus to scrape the exporter', usuallyS: 60 },
   pollMs: 5000,
   remember: async (step, context) => {
-    const { id, state } = await locateAndReadExporter(step, context);
+    const { id, state } = await resolveHostAndReadExporterState(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     // The current scrape timestamps are saved, so that a later scrape can be recognized by a different timestamp. This works even if the
     // clock of Prometheus differs from the local clock.
@@ -106,7 +106,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
   },
   run: () => Promise.resolve(),
   probe: async (step, memo, context): Promise<StepProbeResult> => {
-    const { id, state } = await locateAndReadExporter(step, context);
+    const { id, state } = await resolveHostAndReadExporterState(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
       if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };
@@ -116,7 +116,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
     const ownTargets = findTargetsOfExporter(endpoint, targets.all);
     const before = memo['before'] as readonly string[];
     const scrapedSince = ownTargets.filter(({ lastScrape, health }) => health !== 'unknown' && !before.includes(lastScrape));
-    const problem = findScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
+    const problem = findPrometheusScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
     if (problem === undefined) return { yes: true, detail: 'up in Prometheus' };
     if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.lift ?? '', context);
     if (scrapedSince.length === 0) return { yes: false, seen: 'Prometheus has not scraped the exporter since the change' };
@@ -133,7 +133,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
   },
 };
 
-function getEndpoint(id: LocatedExporter['id'], state: ExporterState, { runtime, hosts }: RunContext): ExporterEndpoint {
+function getEndpoint(id: ExporterWithHostShell['id'], state: ExporterState, { runtime, hosts }: RunContext): ExporterEndpoint {
   return getExporterEndpoint(id, state, getPrometheusConfig(runtime.config)?.server ?? '', hosts.own);
 }
 

@@ -1,7 +1,7 @@
 /** Reads the health of Linux software RAID (md) arrays, of btrfs file systems, and of disks through SMART. */
 import { z } from 'zod';
 import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { lenientNumber, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { lenientNumberSchema, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -92,11 +92,11 @@ const statsSchema = z.object({
   'device-stats': z.array(
     z.object({
       device: z.string(),
-      write_io_errs: lenientNumber,
-      read_io_errs: lenientNumber,
-      flush_io_errs: lenientNumber,
-      corruption_errs: lenientNumber,
-      generation_errs: lenientNumber,
+      write_io_errs: lenientNumberSchema,
+      read_io_errs: lenientNumberSchema,
+      flush_io_errs: lenientNumberSchema,
+      corruption_errs: lenientNumberSchema,
+      generation_errs: lenientNumberSchema,
     }),
   ),
 });

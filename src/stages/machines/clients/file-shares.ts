@@ -1,7 +1,7 @@
 /** Finds the clients that are writing to a file server over SMB or NFS. */
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { lenientString, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { lenientStringSchema, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -24,13 +24,13 @@ export interface SambaWriter {
 }
 
 const openFileSchema = z.object({
-  server_id: z.object({ pid: lenientString }),
+  server_id: z.object({ pid: lenientStringSchema }),
   access_mask: z.object({ WRITE_DATA: optionalJsonField(z.boolean()), APPEND_DATA: optionalJsonField(z.boolean()) }),
 });
 const statusSchema = z.object({
   sessions: z.record(
     z.string(),
-    z.object({ server_id: z.object({ pid: lenientString }), username: optionalJsonField(z.string()), remote_machine: z.string() }),
+    z.object({ server_id: z.object({ pid: lenientStringSchema }), username: optionalJsonField(z.string()), remote_machine: z.string() }),
   ),
   // Samba omits this key if it has never had a client.
   open_files: optionalJsonField(

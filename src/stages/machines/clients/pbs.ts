@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { backupServerPackage } from '../../../clients/proxmox/backup-server.ts';
-import { lenientNumber, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
+import { lenientNumberSchema, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 const managerProgram = 'proxmox-backup-manager';
@@ -84,7 +84,7 @@ export const pbsUsableDatastoresQuery: Query<readonly string[]> = jsonQuery(
 export function pbsActiveOperationCountQuery(store: string): Query<number> {
   return jsonQuery(
     apiGetCommand(`/admin/datastore/${store}/active-operations`),
-    z.object({ read: lenientNumber, write: lenientNumber }),
+    z.object({ read: lenientNumberSchema, write: lenientNumberSchema }),
     ({ read, write }) => read + write,
   );
 }
@@ -127,17 +127,21 @@ export const pbsFingerprintQuery: Query<string> = textQuery(
   },
 );
 
-export interface ScheduledServerJob {
+export interface ScheduledStorageServerJob {
   /** A description of the job, such as `verification of tank`. */
   readonly what: string;
   readonly atMs: number;
 }
 
 const jobsSchema = z.array(
-  z.object({ store: optionalJsonField(z.string()), 'next-run': optionalJsonField(lenientNumber), disable: optionalJsonField(z.boolean()) }),
+  z.object({
+    store: optionalJsonField(z.string()),
+    'next-run': optionalJsonField(lenientNumberSchema),
+    disable: optionalJsonField(z.boolean()),
+  }),
 );
 
-function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledServerJob[]> {
+function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledStorageServerJob[]> {
   return jsonQuery(apiGetCommand(path), jobsSchema, (jobs) =>
     jobs.flatMap(({ store = '', disable, 'next-run': atS }) =>
       atS === undefined || disable === true ? [] : [{ what: `${jobType} of ${store}`, atMs: atS * 1000 }],

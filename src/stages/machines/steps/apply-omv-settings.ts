@@ -3,13 +3,13 @@
  */
 import { omvApplyModulesArgv, omvNetworkModules, omvPendingModulesQuery } from '../clients/openmediavault.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { settingsUnitName } from '../../../clients/linux/unit-names.ts';
+import { openMediaVaultApplyUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
-import { getMachineBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { getListRecordedBeforePatching, defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
 interface PendingModules {
   /** The OpenMediaVault modules whose settings the upgrade changed. */
@@ -21,7 +21,7 @@ interface PendingModules {
 }
 
 async function readPendingModules(step: MachineStep, context: RunContext): Promise<PendingModules> {
-  const before = getMachineBaselineList(step, 'settings', context);
+  const before = getListRecordedBeforePatching(step, 'settings', context);
   const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
   const applicable = all.filter((module) => !omvNetworkModules.includes(module));
   // If the pending modules were not recorded before the upgrade, every module is assumed to contain an administrator's changes.
@@ -47,10 +47,14 @@ export const applyOmvSettingsHandler = defineMachineStep(
     run: async (step, _memo, context) => {
       const { ours } = await readPendingModules(step, context);
       if (ours.length > 0)
-        await startSystemdJob(getHostShell(context, step.node), settingsUnitName(context.state().run), omvApplyModulesArgv(ours));
+        await startSystemdJob(
+          getHostShell(context, step.node),
+          openMediaVaultApplyUnitName(context.state().run),
+          omvApplyModulesArgv(ours),
+        );
     },
     probe: async (step, _memo, context) => {
-      const [hostShell, unit] = [getHostShell(context, step.node), settingsUnitName(context.state().run)];
+      const [hostShell, unit] = [getHostShell(context, step.node), openMediaVaultApplyUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
       if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
@@ -79,7 +83,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
         });
       return { yes: true };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node) => `the settings of ${node} were not applied in time`,
       'check the machine for a stuck omv-salt job; then: proxroll run',

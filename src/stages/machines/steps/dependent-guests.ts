@@ -11,17 +11,17 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import type { DependentGuest, MachineStep } from '../../../model/plan/step.ts';
+import type { StorageDependentGuest, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
-import { waitForRestartedGuestsOrPause, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { readStorageDependencies } from '../../pve/discovery/dependencies.ts';
 import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
-interface LocatedDependant extends DependentGuest {
+interface LocatedDependant extends StorageDependentGuest {
   readonly node: string;
   readonly isDown: boolean;
 }
@@ -58,7 +58,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     dependencies: (step, _memo, context) => readStorageDependencies(listDependantFacts(step, context).map(guestToMachineIdentity), context),
     run: async (step, _memo, context) => {
       const { run } = context.state();
-      await recordGuestBaselines(step.node, listDependantFacts(step, context), context);
+      await recordGuestHealthBaselines(step.node, listDependantFacts(step, context), context);
       for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
         if (isDown) continue;
         const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
@@ -98,7 +98,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         ? { yes: true }
         : { yes: false, seen: `still running: ${up.join(', ')}`, ...(hasEnded || isLate ? {} : { again: true }) };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node) => `guests with disks on ${node} did not shut down in time`,
       'shut those guests down manually; then: proxroll run',
@@ -128,7 +128,7 @@ export const startDependentGuestsHandler = defineMachineStep(
       const down = listStoppedGuests(step, context).map(({ title }) => title);
       return Promise.resolve({ yes: true, ...(down.length === 0 ? {} : { detail: `${down.join(', ')} is still down` }) });
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
       (node) => `guests with disks on ${node} have not started`,
       'start those guests manually; to list them, run: proxroll loans',

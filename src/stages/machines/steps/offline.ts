@@ -4,13 +4,13 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { queryOrThrowStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { getStorageServerDriver } from '../server-drivers.ts';
-import { busyServerTimeoutHandler, formatServerActivities, listServerActivities } from './wait-until-idle.ts';
+import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -27,7 +27,7 @@ async function readServices(step: MachineStep, context: RunContext) {
 
 const stepTraits = { attempts: 'other', usuallyS: 5, work: 'settings of the cluster' } as const;
 
-export const bringServerOnlineHandler = defineMachineStep(
+export const bringStorageServerOnlineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'the server to come back online', restoresNode: true },
   {
     run: async (step, _memo, context) => {
@@ -42,7 +42,7 @@ export const bringServerOnlineHandler = defineMachineStep(
       if (change !== undefined) await context.record({ type: 'loan.returned', loan: change });
       return { yes: true };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
       (node) => `${node} is still offline`,
       'bring the server online manually; to see the commands, run: proxroll loans',
@@ -52,7 +52,7 @@ export const bringServerOnlineHandler = defineMachineStep(
 
 const pollMs = 5000;
 
-export const takeServerOfflineHandler = defineMachineStep(
+export const takeStorageServerOfflineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the last clients to finish' },
   {
     run: async (step, _memo, context) => {
@@ -62,7 +62,13 @@ export const takeServerOfflineHandler = defineMachineStep(
       // The server's activity is checked again, because the run may have been paused since the server was last seen idle.
       await waitUntilClear(step, context, () => describeActivity(step, context));
       const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
-      const back = createMachineStep(getStepStageName(step), step.node, 'open', bringServerOnlineHandler, 'undoing a temporary change');
+      const back = createMachineStep(
+        getStepStageName(step),
+        step.node,
+        'open',
+        bringStorageServerOnlineHandler,
+        'undoing a temporary change',
+      );
       await context.record({
         type: 'loan.taken',
         loan: {
@@ -84,34 +90,34 @@ export const takeServerOfflineHandler = defineMachineStep(
       return seen === undefined ? { yes: true } : { yes: false, seen };
     },
     pollMs,
-    onTimeout: busyServerTimeoutHandler,
+    onTimeout: pauseOnBusyStorageServerTimeout,
   },
 );
 
 async function describeActivity(step: MachineStep, context: RunContext): Promise<string | undefined> {
-  const activities = await listServerActivities(step, context);
-  return activities.length === 0 ? undefined : formatServerActivities(activities);
+  const activities = await listStorageServerActivities(step, context);
+  return activities.length === 0 ? undefined : formatStorageServerActivities(activities);
 }
 
 /**
  * Wraps a step so that it runs only while the server is offline. Pausing a run brings the server back online, so after a pause the wrapper
  * waits for new clients to finish and takes the server offline again.
  */
-export function withServerOffline(inner: MachineStepHandler): MachineStepHandler {
+export function wrapStepWithStorageServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
     run: async (step, memo, context) => {
       const wasOffline = context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
-      if (wasOffline) await queryOrThrowStepNotStarted(takeOfflineAgain(step, context));
+      if (wasOffline) await wrapQueryErrorAsStepNotStarted(takeOfflineAgain(step, context));
       await inner.run(step, memo, context);
     },
   };
 }
 
 async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
-  await takeServerOfflineHandler.run(step, {}, context);
+  await takeStorageServerOfflineHandler.run(step, {}, context);
   await waitUntilClear(step, context, async () => {
-    const result = await takeServerOfflineHandler.probe(step, {}, context);
+    const result = await takeStorageServerOfflineHandler.probe(step, {}, context);
     return result.yes ? undefined : result.seen;
   });
 }
@@ -130,7 +136,7 @@ async function waitUntilClear(step: MachineStep, context: RunContext, findBlocke
     const seen = await findBlocker();
     if (seen === undefined) return;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
-    const { code, reason } = takeServerOfflineHandler.onTimeout(step, seen);
+    const { code, reason } = takeStorageServerOfflineHandler.onTimeout(step, seen);
     if (clock.elapsed() > untilMs) throw new PauseError(code, reason);
     await clock.sleep(pollMs, context.stop);
   }

@@ -6,7 +6,7 @@ import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
@@ -39,7 +39,7 @@ function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
  *
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function listServerActivities(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+export async function listStorageServerActivities(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   return (await readUsage(step, context)).activities.map(({ text }) => text);
 }
 
@@ -63,17 +63,17 @@ function ignoreDependentGuests(usage: UsageWithSchedule, { dependants }: Machine
   return { ...rest, activities: usage.activities.filter(({ from }) => from === undefined || !nodes.includes(from)) };
 }
 
-export function formatServerActivities(activities: readonly string[]): string {
+export function formatStorageServerActivities(activities: readonly string[]): string {
   return `${activities.slice(0, 3).join('; ')}${activities.length > 3 ? `; ${activities.length - 3} more` : ''}`;
 }
 
-export const busyServerTimeoutHandler = pauseOnTimeout(
+export const pauseOnBusyStorageServerTimeout = createPauseOnTimeoutHandler(
   'check.blocked',
   (node) => `${node} never became idle, so it was not patched`,
   'check whether that job or client is stuck; then: proxroll run',
 );
 
-export const waitForIdleServerHandler = defineMachineStep(
+export const waitForIdleStorageServerHandler = defineMachineStep(
   { deadlineKeys: ['drain'], attempts: 'other', awaited: 'backups and clients to finish', usuallyS: 65, work: 'settings of the cluster' },
   {
     run: () => Promise.resolve(),
@@ -85,7 +85,7 @@ export const waitForIdleServerHandler = defineMachineStep(
       observations.set(step.id, { ...usage, atMs: clock.elapsed() });
       if (usage.activities.length > 0) {
         observations.delete(step.id);
-        return { yes: false, seen: formatServerActivities(usage.activities.map(({ text }) => text)) };
+        return { yes: false, seen: formatStorageServerActivities(usage.activities.map(({ text }) => text)) };
       }
       if (first === undefined) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs };
       if (first.written !== usage.written) {
@@ -102,6 +102,6 @@ export const waitForIdleServerHandler = defineMachineStep(
       return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} starts in ${formatDuration(next.inMs)}` };
     },
     pollMs: 5000,
-    onTimeout: busyServerTimeoutHandler,
+    onTimeout: pauseOnBusyStorageServerTimeout,
   },
 );

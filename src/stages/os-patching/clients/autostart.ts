@@ -10,7 +10,7 @@ import {
 } from '../../../clients/core/query.ts';
 import { filterEnabledServices, type ListeningPort } from '../../../clients/linux/os-facts.ts';
 
-export interface ProcessServiceInfo {
+export interface ProcessWithSystemdService {
   readonly pid: number;
   readonly parent: number;
   /** The systemd service of the process. Absent for login sessions, containers and the system's own processes. */
@@ -18,7 +18,7 @@ export interface ProcessServiceInfo {
 }
 
 /** Finds the systemd service of each process from its cgroup. Source: `man ps`, `man systemd.slice`. */
-export const processServicesQuery: Query<readonly ProcessServiceInfo[]> = textQuery(
+export const systemdServiceByProcessQuery: Query<readonly ProcessWithSystemdService[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-w', '-w', '-o', 'pid=,ppid=,cgroup='),
   (text, source) => {
     const owners = nonEmptyLines(text).map((line) => {
@@ -94,11 +94,11 @@ export function isSwarmTask(name: string): boolean {
  * Describes which ports, mounts and containers come up automatically at boot. If an item is missing after patching, it justifies a rollback
  * only if it should have come up automatically.
  */
-export interface AutostartFacts {
+export interface BootAutostartInventory {
   /** The services that are enabled to start at boot. */
   readonly enabled: readonly string[];
   readonly listeners: readonly ListeningPort[];
-  readonly owners: readonly ProcessServiceInfo[];
+  readonly owners: readonly ProcessWithSystemdService[];
   readonly mounts: readonly string[];
   /** The mount points that `/etc/fstab` mounts at boot. */
   readonly mountedAtBoot: readonly string[];
@@ -113,7 +113,7 @@ export interface AutostartFacts {
 }
 
 /** Lists the ports, mounts and containers that come up automatically at boot, as keys such as `mounts /srv`. */
-export function listAutostartedItems({ enabled, listeners, owners, ...facts }: AutostartFacts): readonly string[] {
+export function listAutostartedItems({ enabled, listeners, owners, ...facts }: BootAutostartInventory): readonly string[] {
   const byPid = new Map(owners.map((owner) => [owner.pid, owner]));
   const ports = listeners.filter(({ pids = [] }) => pids.some((pid) => isAutostartedPort(byPid.get(pid), enabled)));
   const mounts = facts.mounts.filter((location) => location === '/' || facts.mountedAtBoot.includes(location));
@@ -135,7 +135,7 @@ export function buildAutostartKey(what: string, name: string): string {
  */
 const launcherServicePattern = /^(sshd?(@.*)?|cron(d|ie)?|atd|docker|containerd|podman.*|gitlab-runner|jenkins|.*runner.*)\.service$/;
 
-function isAutostartedPort(owner: ProcessServiceInfo | undefined, enabled: readonly string[]): boolean {
+function isAutostartedPort(owner: ProcessWithSystemdService | undefined, enabled: readonly string[]): boolean {
   // Process 1 is systemd, which listens on behalf of socket units.
   if (owner?.pid === 1) return true;
   if (owner?.service === undefined || filterEnabledServices([owner.service], enabled).length === 0) return false;

@@ -7,7 +7,7 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../../clients/core/command.ts';
-import { getPropertyStringDefaultValue } from '../../../clients/proxmox/guests/property-string.ts';
+import { getPropertyStringUnnamedValue } from '../../../clients/proxmox/guests/property-string.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -35,14 +35,14 @@ export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
  * @param value The VM's `agent` option. If the option is absent, the agent is disabled.
  */
 export function isGuestAgentEnabled(value = ''): boolean {
-  return /^(1|yes|on|true)$/i.test(getPropertyStringDefaultValue(value, 'enabled') ?? '');
+  return /^(1|yes|on|true)$/i.test(getPropertyStringUnnamedValue(value, 'enabled') ?? '');
 }
 
 /**
  * Returns the VM's `agent` option with the agent enabled and all other properties unchanged. For example, `0,type=isa` becomes
  * `1,type=isa`.
  */
-export function withGuestAgentEnabled(value = ''): string {
+export function buildEnabledGuestAgentOption(value = ''): string {
   return ['1', ...value.split(',').filter((part) => part.includes('=') && !part.startsWith('enabled='))].join(',');
 }
 

@@ -1,11 +1,11 @@
 /** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
-import type { Argv, GuestAccessViaNode } from '../../../ports/shell.ts';
+import type { Argv, GuestExecRoute } from '../../../ports/shell.ts';
 import { readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 
-type GuestRef = Pick<GuestAccessViaNode, 'kind' | 'vmid'>;
+type GuestRef = Pick<GuestExecRoute, 'kind' | 'vmid'>;
 
 /**
  * Lists a guest's snapshots in the order in which `qm` or `pct` prints them, without the pseudo-snapshot `current`. The parser is based on

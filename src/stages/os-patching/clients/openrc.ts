@@ -1,7 +1,7 @@
 /** These queries work on systems without systemd, such as Alpine Linux with OpenRC and BusyBox. */
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { packageInstallPaths, type ListeningPort } from '../../../clients/linux/os-facts.ts';
+import { directoriesWrittenByPackages, type ListeningPort } from '../../../clients/linux/os-facts.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -50,7 +50,7 @@ export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
 
 /** Reads disk space using only POSIX options, which BusyBox supports. `df -P` exits with 1 if one of the paths does not exist. */
 export const posixDiskSpaceQuery: Query<readonly FileSystemFacts[]> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'df', '-P', '-k', ...packageInstallPaths),
+  readOnlyCommand(commandTimeoutsMs.file, 'df', '-P', '-k', ...directoriesWrittenByPackages),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
     const rows = [...stdout.matchAll(/^.* (\d+) +\d+ +(\d+) +\d+% +(\/.*)$/gm)].map(

@@ -90,7 +90,7 @@ export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 't
  * Lists the pending apk updates. Exit code 1 alone is not a failure: once a package script has failed, every later apk call exits with 1
  * and prints an error count.
  */
-export const apkSimulationQuery: Query<PackageSet> = rawQuery(
+export const apkUpgradeSimulationQuery: Query<PackageSet> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', 'upgrade'),
   (result, source, fail) => {
     const lines = nonEmptyLines(result.stdout);

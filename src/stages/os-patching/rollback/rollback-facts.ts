@@ -4,11 +4,11 @@ import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, ty
 import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { getShortStepKind, type MachineStep } from '../../../model/plan/step.ts';
+import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
-import { getGuestNodeShell } from '../steps/define-step.ts';
+import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 
 /**
@@ -65,10 +65,10 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
  */
 export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly string[] {
   const name = getRollbackSnapshotName(step, context);
-  if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
+  if (name === undefined || getStepKindWithoutStage(step.kind) === 'drop-snapshot') return [];
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);

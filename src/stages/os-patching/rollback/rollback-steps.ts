@@ -6,14 +6,14 @@ import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/gues
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import { isCausedByUpgrade } from '../../../gates/rollback.ts';
+import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback.ts';
 import { getTemporaryChangeId } from '../../../model/run/temporary-change.ts';
 import type { PauseError, PauseCode } from '../../../model/run/pause.ts';
-import { getStepStageName, getShortStepKind, type MachineStep } from '../../../model/plan/step.ts';
+import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
+import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
 import {
@@ -24,9 +24,9 @@ import {
   requestGuestShutdown,
   requestGuestStart,
   readGuestUptimeS,
-  type GuestJobContext,
+  type GuestJobTargetAndState,
 } from '../steps/guest-jobs.ts';
-import { buildStoppedGuestRecord } from '../steps/restart.ts';
+import { buildStoppedGuestJournalEntry } from '../steps/restart.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 
@@ -54,12 +54,12 @@ export function planGuestRollback(
     guest,
   });
   const drop = buildStep('drop-snapshot', 'the snapshot is no longer needed');
-  if (upgradeWords.includes(getShortStepKind(step.kind)) && untouchedPauseCodes.includes(code))
+  if (upgradeWords.includes(getStepKindWithoutStage(step.kind)) && untouchedPauseCodes.includes(code))
     return { steps: [drop], undone: `the guest was not changed; next: ${reason.next}` };
   const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
   const hasUpgradeStarted = upgradeWords.some((word) => getStatus(word) !== 'waiting');
   const failure = { code, hasUpgradeStarted, isVerified: getStatus('prove') === 'done' };
-  if (!decideGuestRollback(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
+  if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
       buildStep('shut-down', 'shutting down for the rollback'),
@@ -84,7 +84,7 @@ const stepTraits = {
 async function saveGuestJournal({ node }: MachineStep, context: RunContext): Promise<void> {
   const journal = await tryQuery(getHostShell(context, node), journalWarningsQuery);
   const text = journal.known ? journal.value : `${journal.why}\n`;
-  await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('journal', node), text);
+  await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, buildMachineLogFileName('journal', node), text);
 }
 
 export const shutDownForRollbackHandler = defineGuestJobStep(
@@ -94,7 +94,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
       // The shutdown is written to the journal first, so that a run that is interrupted here still knows that it stopped the guest.
-      await context.record({ type: 'loan.taken', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
+      await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
       if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
     },
     satisfied: async (_step, { hostShell, guest, job }) => {
@@ -106,7 +106,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
       if (job.kind === 'failed') return { yes: true, detail: `the shutdown failed: ${job.cause}` };
       return { yes: false, seen: 'the guest is still running', again: true };
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} did not shut down`, 'check its console'),
+    onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not shut down`, 'check its console'),
   },
 );
 
@@ -114,7 +114,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
  * Returns whether the guest has been started since this step began. This can happen if the guest's node loses power and then starts the
  * guest automatically at boot.
  */
-async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobContext, context: RunContext): Promise<boolean> {
+async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobTargetAndState, context: RunContext): Promise<boolean> {
   const upS = await readGuestUptimeS(hostShell, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
 }
@@ -125,7 +125,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
     run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
       // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
-      const change = buildStoppedGuestRecord(step, hostShell.host.name);
+      const change = buildStoppedGuestJournalEntry(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         await context.record({ type: 'loan.taken', loan: change });
       await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getRollbackSnapshotName(step, context) ?? ''));
@@ -148,7 +148,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
         }
       );
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
       (node) => `the rollback of ${node} did not finish in time`,
       "check the guest's task log in Proxmox VE",
@@ -169,9 +169,9 @@ export const startAfterRollbackHandler = defineGuestJobStep(
         next: "check the guest's task log in Proxmox VE",
       });
       if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'the guest is stopped', again: true };
-      await context.record({ type: 'loan.returned', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
+      await context.record({ type: 'loan.returned', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
       return { yes: true, detail: `on ${hostShell.host.name}` };
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),
+    onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),
   },
 );

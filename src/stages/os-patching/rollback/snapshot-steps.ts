@@ -14,18 +14,23 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
-import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobContext } from '../steps/guest-jobs.ts';
+import {
+  repairInterruptedSnapshot,
+  defineGuestJobStep,
+  assertGuestJobNotFailed,
+  type GuestJobTargetAndState,
+} from '../steps/guest-jobs.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
-async function listProxrollSnapshots({ hostShell, guest }: GuestJobContext): Promise<readonly string[]> {
+async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
   return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
 
-export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobContext['guest'], name: string): string {
+export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobTargetAndState['guest'], name: string): string {
   return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${name}`;
 }
 
@@ -57,7 +62,7 @@ export const takeSnapshotHandler = defineGuestJobStep(
       if (repair !== undefined) return repair;
       return exists ? { yes: true, detail: name } : { yes: false, seen: 'the snapshot does not exist yet', again: true };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',
       (node) => `the snapshot of ${node} did not finish in time`,
       "check the guest's task log in Proxmox VE",
@@ -93,7 +98,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       });
       return { yes: true, detail: 'the snapshot still exists' };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'clean-up.failed',
       (node) => `the snapshot of ${node} was not deleted in time`,
       "check the guest's task log in Proxmox VE",
@@ -107,7 +112,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
  */
 async function warnOfEarlierSnapshots(
   step: MachineStep,
-  { hostShell, guest }: GuestJobContext,
+  { hostShell, guest }: GuestJobTargetAndState,
   names: readonly string[],
   context: RunContext,
 ): Promise<void> {
@@ -136,6 +141,6 @@ export function getRollbackSnapshotName(step: MachineStep, context: RunContext):
 export function isGuestUnderHa(step: MachineStep, context: RunContext): boolean {
   const { guest } = step;
   const { guests } = context.getClusterState();
-  const wasManaged = getStepMemo(context.state(), getSiblingStepId(step, 'snapshot'))?.['managed'] === true;
+  const wasManaged = getStepRecoveryData(context.state(), getSiblingStepId(step, 'snapshot'))?.['managed'] === true;
   return wasManaged || (guests.known && guests.value.some(({ vmid, ha }) => vmid === guest?.vmid && ha !== undefined));
 }

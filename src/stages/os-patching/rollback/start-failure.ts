@@ -7,7 +7,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
-import { getGuestNodeShell } from '../steps/define-step.ts';
+import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 
 /** The published state of a storage can be this old, because nodes update it only every ten seconds. */
 const storageStatusLagMs = 15_000;
@@ -21,7 +21,7 @@ export async function classifyGuestStartFailure(
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
   context: RunContext,
 ): Promise<PauseError> {
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const wereStoragesActive = await areStoragesActive(step, context);
   await context.runtime.ports.clock.sleep(storageStatusLagMs, context.stop);
   const isDamaged = isStartFailureCausedByUpgrade({
@@ -38,7 +38,7 @@ export async function classifyGuestStartFailure(
 
 /** Returns whether every storage that holds a volume of the guest is known to be active on its node. */
 async function areStoragesActive(step: MachineStep, context: RunContext): Promise<boolean> {
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid)?.config;
   const resources = await readClusterResources(getLocalShell(context));
   if (config?.known !== true || !resources.known) return false;

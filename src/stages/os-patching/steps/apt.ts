@@ -6,10 +6,10 @@ import { downloadUnitName } from '../../../clients/linux/unit-names.ts';
 import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
 import { stripArchitecture, emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
-import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
 import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
@@ -27,11 +27,11 @@ import { defineMachineStep } from './define-step.ts';
 const aptUpgradeHandler = createAptUpgradeHandler();
 const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? emptyPackageSet });
 
-export const refreshMachineListsHandler = defineMachineStep(traitsByStepKind.refresh, createAptRefreshHandler());
+export const refreshMachinePackageListsHandler = defineMachineStep(propertiesByStepKind.refresh, createAptRefreshHandler());
 
 /** Downloads the packages before anything changes. Failures are retried, because a mirror may be down for a moment. */
 export const downloadMachinePackagesHandler = defineMachineStep(
-  { ...traitsByStepKind.fetch, awaited: 'the packages to download' },
+  { ...propertiesByStepKind.fetch, awaited: 'the packages to download' },
   {
     run: ({ node, set }, _memo, context) =>
       startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', set?.chosen)),
@@ -54,7 +54,7 @@ export const downloadMachinePackagesHandler = defineMachineStep(
       if (job.failure.kind === 'locked') return { ...buildPackageLockWaitResult('apt', node, job.failure.by), afterMs: 60_000 };
       return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'fetch.failed',
       (node) => `the packages for ${node} could not be downloaded, so nothing was changed`,
       'run apt-get --download-only dist-upgrade on the machine and fix any errors; then: proxroll run',
@@ -71,7 +71,7 @@ async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context
   return set.changes.every(({ name, from }) => installed.value[stripArchitecture(name)] === from);
 }
 
-export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade, {
+export const upgradeMachineHandler = defineMachineStep(propertiesByStepKind.upgrade, {
   remember: (step, context) => aptUpgradeHandler.remember(withPackageSet(step), context),
   run: (step, memo, context) => aptUpgradeHandler.run(withPackageSet(step), memo, context),
   probe: async (step, memo, context) => {
@@ -86,6 +86,6 @@ export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade,
 });
 
 export const cleanUpMachineHandler = defineMachineStep(
-  traitsByStepKind['clean-up'],
+  propertiesByStepKind['clean-up'],
   createPackageCleanUpHandler('machine', (_step: MachineStep, { runtime }) => getGuestCleanUpMode(runtime.config)),
 );

@@ -6,19 +6,19 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { overrideConfigWithMachineSettings, getMachineSettings, getMachineSshTarget } from '../../../config/machine-settings.ts';
-import type { StepRecoveryData } from '../../../model/run/event.ts';
+import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { StepTraits } from '../../../model/plan/step-traits.ts';
+import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { GuestAccessViaNode } from '../../../ports/shell.ts';
+import type { GuestExecRoute } from '../../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { queryOrThrowStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
-export async function locateMachine(step: MachineStep, context: RunContext): Promise<void> {
+export async function refreshMachineConnectionTarget(step: MachineStep, context: RunContext): Promise<void> {
   const { node: title, guest } = step;
   const access = getMachineSshTarget(context.runtime.config, step);
   if (guest === undefined) {
@@ -40,13 +40,13 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
 }
 
 /**
- * Returns a shell on the node that runs the guest. The caller must first look up that node with `locateMachine`. Steps created by
+ * Returns a shell on the node that runs the guest. The caller must first look up that node with `refreshMachineConnectionTarget`. Steps created by
  * `defineMachineStep` do so automatically.
  */
-export function getGuestNodeShell(
+export function getShellOnNodeHostingGuest(
   { node: title }: MachineStep,
   context: RunContext,
-): { readonly hostShell: HostShell; readonly guest: Omit<GuestAccessViaNode, 'node'> } {
+): { readonly hostShell: HostShell; readonly guest: Omit<GuestExecRoute, 'node'> } {
   const { through } = context.hosts.get(title);
   if (through === undefined) throw new Error(`${title} has not been located yet`);
   const { node: host, ...guest } = through;
@@ -54,13 +54,13 @@ export function getGuestNodeShell(
 }
 
 /** Returns one of the lists, such as `ports` or `addresses`, that were recorded before the machine was patched. */
-export function getMachineBaselineList(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
-  const noted = getStepMemo(context.state(), getSiblingStepId(step, 'look'))?.[what];
+export function getListRecordedBeforePatching(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
+  const noted = getStepRecoveryData(context.state(), getSiblingStepId(step, 'look'))?.[what];
   return Array.isArray(noted) ? noted : undefined;
 }
 
-export function defineMachineStep<R extends StepRecoveryData>(
-  traits: StepTraits,
+export function defineMachineStep<R extends StepCrashRecoveryData>(
+  traits: StepKindProperties,
   handler: StepHandler<MachineStep, R>,
 ): MachineStepHandler {
   const withSettings = (step: MachineStep, context: RunContext): RunContext => {
@@ -69,7 +69,7 @@ export function defineMachineStep<R extends StepRecoveryData>(
     return config === runtime.config ? context : { ...context, runtime: { ...runtime, config } };
   };
   const withMachine = async <T>(step: MachineStep, context: RunContext, action: (machineContext: RunContext) => Promise<T>): Promise<T> => {
-    await locateMachine(step, context);
+    await refreshMachineConnectionTarget(step, context);
     return action(withSettings(step, context));
   };
   return {
@@ -78,7 +78,7 @@ export function defineMachineStep<R extends StepRecoveryData>(
     remember: (step, context) =>
       withMachine(step, context, async (machineContext) => (await handler.remember?.(step, machineContext)) ?? {}),
     run: async (step, memo, context) => {
-      await queryOrThrowStepNotStarted(locateMachine(step, context));
+      await wrapQueryErrorAsStepNotStarted(refreshMachineConnectionTarget(step, context));
       await handler.run(step, memo as R, withSettings(step, context));
     },
     probe: (step, memo, context) => withMachine(step, context, (machineContext) => handler.probe(step, memo as R, machineContext)),

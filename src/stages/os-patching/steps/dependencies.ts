@@ -1,5 +1,5 @@
 /** Finds out what would be disrupted if a guest or another machine were restarted or rolled back now. */
-import { bootAndInitStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { findMachineConfig } from '../../../config/machine-settings.ts';
 import { providesQuorumVote, type MachineIdentity } from '../../../gates/dependencies.ts';
@@ -8,17 +8,20 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { readQuorumDependency, readStorageDependencies } from '../../pve/discovery/dependencies.ts';
+import { readQuorumDependencyOnQdevice, readStorageDependencies } from '../../pve/discovery/dependencies.ts';
 import { excludeOtherMachinesAddresses } from '../dependents.ts';
 import { readAlternativeDnsServers, isDnsServer } from '../verification/service-probes.ts';
-import { locateMachine, getMachineBaselineList } from './define-step.ts';
+import { refreshMachineConnectionTarget, getListRecordedBeforePatching } from './define-step.ts';
 
 /** Returns the machine's name and addresses. The addresses were recorded before patching, because a broken machine cannot report them. */
 function identifyMachine(step: MachineStep, context: RunContext): MachineIdentity {
   const { config } = context.runtime;
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const machine = findMachineConfig(config, step);
-  const claimed = [...(getMachineBaselineList(step, 'addresses', context) ?? []), ...(machine?.host === undefined ? [] : [machine.host])];
+  const claimed = [
+    ...(getListRecordedBeforePatching(step, 'addresses', context) ?? []),
+    ...(machine?.host === undefined ? [] : [machine.host]),
+  ];
   return {
     name: guest?.name ?? step.node,
     addresses: excludeOtherMachinesAddresses(claimed, step, config),
@@ -30,10 +33,13 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
  * Returns the storages and the quorum vote that would be unavailable while this machine is rolled back. DNS service is not considered,
  * because a machine that needs a rollback is already broken.
  */
-export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+export async function readDependenciesDisruptedByRollback(
+  step: MachineStep,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
   const machine = identifyMachine(step, context);
   const votes = step.isVoting === true || providesQuorumVote(machine, context.getClusterState());
-  return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
+  return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependencyOnQdevice(context)] : [])];
 }
 
 /**
@@ -41,19 +47,19 @@ export async function readRollbackDependencies(step: MachineStep, context: RunCo
  *
  * @param start The machine's boot ID from before the restart.
  */
-export async function readRestartDependencies(
+export async function readDependenciesDisruptedByRestart(
   step: MachineStep,
   start: string,
   context: RunContext,
 ): Promise<readonly QueryResult<MachineDependency>[]> {
-  const isNameServer = isDnsServer({ ports: getMachineBaselineList(step, 'ports', context) ?? [] });
+  const isNameServer = isDnsServer({ ports: getListRecordedBeforePatching(step, 'ports', context) ?? [] });
   const dependencies = [
-    ...(await readRollbackDependencies(step, context)),
-    ...(isNameServer ? [await readAlternativeDnsServers(getMachineBaselineList(step, 'addresses', context) ?? [], context)] : []),
+    ...(await readDependenciesDisruptedByRollback(step, context)),
+    ...(isNameServer ? [await readAlternativeDnsServers(getListRecordedBeforePatching(step, 'addresses', context) ?? [], context)] : []),
   ];
   if (assessMachineDowntime(dependencies).kind === 'proceed') return dependencies;
   // If the boot ID has changed, the machine was already restarted by its node or by an earlier attempt, so this step will not disrupt
   // anything.
-  await locateMachine(step, context);
-  return (await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery)) === start ? dependencies : [];
+  await refreshMachineConnectionTarget(step, context);
+  return (await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery)) === start ? dependencies : [];
 }

@@ -8,12 +8,12 @@ import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/li
 import { pluralize } from '../../../model/text/format.ts';
 import { emptyPackageSet, isPackageSubset, diffPackageSets } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import type { NonAptDistribution } from '../non-apt-systems.ts';
@@ -23,7 +23,7 @@ const databaseLockedPattern = /Unable to lock database|Waiting for process with 
 
 export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDistribution): MachineStepHandler {
   return defineMachineStep(
-    { ...traitsByStepKind.refresh, awaited: refreshArgv.join(' ') },
+    { ...propertiesByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
       run: ({ node }, _memo, context) =>
         jobs.start(getHostShell(context, node), packageListRefreshUnitName(context.state().run), refreshArgv),
@@ -41,7 +41,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
           next: 'fix the package repositories on the machine; then: proxroll run',
         });
       },
-      onTimeout: pauseOnTimeout(
+      onTimeout: createPauseOnTimeoutHandler(
         'refresh.failed',
         (node) => `the package lists of ${node} could not be refreshed`,
         `on the machine: ${refreshArgv.join(' ')}`,
@@ -53,10 +53,10 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
 export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineStepHandler {
   const { tool, jobs } = system;
   const readPending = async ({ node }: MachineStep, context: RunContext) => {
-    return unwrapOrThrow((await system.readPackages(getHostShell(context, node))).pending);
+    return unwrapQueryResultOrThrow((await system.readPackages(getHostShell(context, node))).pending);
   };
   return defineMachineStep(
-    { ...traitsByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
+    { ...propertiesByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
     {
       remember: async ({ node }, context) => {
         const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
@@ -83,7 +83,12 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         const job = await jobs.state(hostShell, unit);
         if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         if (job.kind === 'failed')
-          await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('upgrade', node), job.log);
+          await writeFileToRunDirectory(
+            context.runtime.ports.store,
+            context.state().run,
+            buildMachineLogFileName('upgrade', node),
+            job.log,
+          );
         const pending = new Set((await readPending(step, context)).changes.map(({ name, to }) => `${name}=${to}`));
         const remaining = set.changes.filter(({ name, to }) => pending.has(`${name}=${to}`)).map(({ name }) => name);
         if (job.kind !== 'absent') await jobs.drop(hostShell, unit, job.kind);
@@ -108,7 +113,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
           next: `on the machine: ${tool} upgrade`,
         });
       },
-      onTimeout: pauseOnTimeout(
+      onTimeout: createPauseOnTimeoutHandler(
         'upgrade.deadline',
         (node) => `the upgrade of ${node} did not finish in time`,
         'the upgrade is still running; wait for it to finish, then: proxroll run',

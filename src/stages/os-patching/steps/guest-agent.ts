@@ -7,10 +7,10 @@ import { aptInstallArgv } from '../../../clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
-import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
@@ -24,16 +24,16 @@ import {
   guestAgentSettingQuery,
   isGuestAgentEnabled,
   setGuestAgentOption,
-  withGuestAgentEnabled,
+  buildEnabledGuestAgentOption,
 } from '../clients/guest-agent.ts';
-import { getGuestNodeShell, defineMachineStep } from './define-step.ts';
+import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
 
 async function continueWithoutAgent({ node }: MachineStep, why: string, next: string, context: RunContext) {
   await context.record({ type: 'warned', subject: node, what: `the guest agent could not be set up: ${why}`, next });
   return { yes: true, detail: 'none' } as const;
 }
 
-const stepTraits = { ...traitsByStepKind.upgrade, awaited: 'the guest agent to be set up', usuallyS: 20 };
+const stepTraits = { ...propertiesByStepKind.upgrade, awaited: 'the guest agent to be set up', usuallyS: 20 };
 
 export const installGuestAgentHandler = defineMachineStep(stepTraits, {
   run: async ({ node }, _memo, context) => {
@@ -51,7 +51,7 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
     if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, job.failure.by);
     return continueWithoutAgent(step, job.cause, `in the VM: apt install ${guestAgentPackage}`, context);
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
     (node) => `${guestAgentPackage} was not installed in ${node} in time`,
     'check what apt is doing in the VM',
@@ -62,27 +62,27 @@ export const enableGuestAgentHandler = defineMachineStep(
   { ...stepTraits, usuallyS: 5 },
   {
     run: async (step, _memo, context) => {
-      const { hostShell, guest } = getGuestNodeShell(step, context);
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
       if (isGuestAgentEnabled(option) || !(await runQuery(getHostShell(context, step.node), guestAgentInstalledQuery))) return;
       try {
-        await setGuestAgentOption(hostShell, guest.vmid, withGuestAgentEnabled(option));
+        await setGuestAgentOption(hostShell, guest.vmid, buildEnabledGuestAgentOption(option));
       } catch (error) {
         if (!(error instanceof CommandFailedError)) throw error;
         await continueWithoutAgent(
           step,
           error.message,
-          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${withGuestAgentEnabled(option)}`,
+          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${buildEnabledGuestAgentOption(option)}`,
           context,
         );
       }
     },
     probe: async (step, _memo, context) => {
-      const { hostShell, guest } = getGuestNodeShell(step, context);
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
       return { yes: true, detail: isGuestAgentEnabled(option) ? `agent: ${option ?? ''}` : 'none' };
     },
-    onTimeout: pauseOnTimeout(
+    onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node) => `the VM configuration of ${node} could not be read in time`,
       'check the node that runs this VM',

@@ -9,20 +9,20 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode, type PauseReason } from '../../../model/run/pause.ts';
-import type { StepTraits } from '../../../model/plan/step-traits.ts';
+import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { GuestAccessViaNode } from '../../../ports/shell.ts';
+import type { GuestExecRoute } from '../../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
-import { readRollbackDependencies } from './dependencies.ts';
-import { locateMachine, getGuestNodeShell, defineMachineStep } from './define-step.ts';
+import { readDependenciesDisruptedByRollback } from './dependencies.ts';
+import { refreshMachineConnectionTarget, getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
 import { repairSnapshotArgv, type snapshotRepairScripts } from '../clients/guest-snapshots.ts';
 
-type GuestRef = Omit<GuestAccessViaNode, 'node'>;
+type GuestRef = Omit<GuestExecRoute, 'node'>;
 
-export interface GuestJobContext {
+export interface GuestJobTargetAndState {
   readonly hostShell: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
@@ -33,21 +33,21 @@ export interface GuestJobContext {
 }
 
 interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remember' | 'onTimeout'> {
-  run(step: MachineStep, tool: GuestJobContext, context: RunContext): Promise<void>;
+  run(step: MachineStep, tool: GuestJobTargetAndState, context: RunContext): Promise<void>;
   /** Checks whether the step has reached its goal. It is called only while no job is running. */
-  satisfied(step: MachineStep, tool: GuestJobContext, context: RunContext): Promise<StepProbeResult>;
+  satisfied(step: MachineStep, tool: GuestJobTargetAndState, context: RunContext): Promise<StepProbeResult>;
 }
 
 /** Defines a step whose guest operation, such as a shutdown or a snapshot, runs as a systemd unit on the guest's node. */
-export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
+export function defineGuestJobStep(traits: StepKindProperties, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
   return defineMachineStep(traits, {
     ...others,
     dependencies: async (step, _memo, context) => {
-      const dependencies = await readRollbackDependencies(step, context);
+      const dependencies = await readDependenciesDisruptedByRollback(step, context);
       if (dependencies.length === 0) return [];
       // If the guest is already stopped, this step cannot disrupt the machines that depend on the guest.
-      await locateMachine(step, context);
-      const { hostShell, guest } = getGuestNodeShell(step, context);
+      await refreshMachineConnectionTarget(step, context);
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
     },
     run: async (step, _memo, context) => run(step, await readGuestJob(step, context), context),
@@ -60,15 +60,15 @@ export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...othe
   });
 }
 
-async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobContext> {
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
   const job = await readSystemdJobState(hostShell, unit);
   if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
   return { hostShell, guest, unit, job };
 }
 
-export function assertGuestJobNotFailed({ job }: GuestJobContext, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
+export function assertGuestJobNotFailed({ job }: GuestJobTargetAndState, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
   if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
 }
 
@@ -90,7 +90,7 @@ const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, reado
  */
 export async function repairInterruptedSnapshot(
   { node }: MachineStep,
-  { hostShell, unit, guest, job }: GuestJobContext,
+  { hostShell, unit, guest, job }: GuestJobTargetAndState,
   name: string,
   repair: keyof typeof snapshotRepairScripts,
   context: RunContext,

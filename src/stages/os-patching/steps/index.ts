@@ -2,10 +2,10 @@
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
-import { createMachineBaselineHandlers } from '../verification/baseline.ts';
-import type { ExtraMachineBaselineChecks } from '../verification/read-baseline.ts';
+import { createHealthComparisonStepHandlers } from '../verification/baseline.ts';
+import type { StageSpecificHealthChecks } from '../verification/read-baseline.ts';
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
-import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachineListsHandler, upgradeMachineHandler } from './apt.ts';
+import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachinePackageListsHandler, upgradeMachineHandler } from './apt.ts';
 import { restartMachineHandler } from './restart.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
@@ -18,7 +18,7 @@ const nonAptHandlers = Object.fromEntries(
 ) as Readonly<Record<`${NonAptDistribution['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
 
 const sharedHandlers = {
-  refresh: refreshMachineListsHandler,
+  refresh: refreshMachinePackageListsHandler,
   fetch: downloadMachinePackagesHandler,
   snapshot: takeSnapshotHandler,
   upgrade: upgradeMachineHandler,
@@ -33,8 +33,8 @@ const sharedHandlers = {
   ...nonAptHandlers,
 };
 
-export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createMachineBaselineHandlers>;
+export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createHealthComparisonStepHandlers>;
 
-export function createOsPatchingHandlers(extraChecks?: ExtraMachineBaselineChecks): OsPatchingHandlers {
-  return { ...sharedHandlers, ...createMachineBaselineHandlers(extraChecks) };
+export function createOsPatchingHandlers(extraChecks?: StageSpecificHealthChecks): OsPatchingHandlers {
+  return { ...sharedHandlers, ...createHealthComparisonStepHandlers(extraChecks) };
 }

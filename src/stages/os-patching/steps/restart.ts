@@ -1,6 +1,6 @@
 /** Restarts a machine. A guest is restarted by its node, because a reboot from inside would keep the old QEMU process. */
 import { guestRestartArgv, didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { bootAndInitStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
 import { scheduleReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
 import { guestOperationUnitName, rebootUnitName } from '../../../clients/linux/unit-names.ts';
@@ -11,13 +11,13 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { queryOrThrowStepNotStarted, unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
-import { readRestartDependencies } from './dependencies.ts';
+import { readDependenciesDisruptedByRestart } from './dependencies.ts';
 import { requestGuestStart, guestShutdownTimeoutS, readGuestUptimeS } from './guest-jobs.ts';
 import { readRestartReasons } from '../restart-due.ts';
-import { getMachineBaselineList, defineMachineStep, getGuestNodeShell } from './define-step.ts';
+import { getListRecordedBeforePatching, defineMachineStep, getShellOnNodeHostingGuest } from './define-step.ts';
 import { decideGuestRollback, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
 import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
 
@@ -29,7 +29,7 @@ function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
  * Builds the journal entry which records that proxroll has stopped a guest. If the guest is still stopped when the run ends, this entry
  * makes the run start it.
  */
-export function buildStoppedGuestRecord({ node: title, guest }: MachineStep, home: string): TemporaryChange {
+export function buildStoppedGuestJournalEntry({ node: title, guest }: MachineStep, home: string): TemporaryChange {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
@@ -49,12 +49,12 @@ const minBootS = 10 * 60;
  */
 async function readGuestBootId(step: MachineStep, context: RunContext): Promise<string> {
   try {
-    return await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery);
+    return await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery);
   } catch (error) {
     const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= maxAutoRollbackSnapshotAgeMs - rollbackMarginMs;
     if (!isLastChance || !(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.node) throw error;
     if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed) throw error;
-    const { hostShell, guest } = getGuestNodeShell(step, context);
+    const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
     if (((await readGuestUptimeS(hostShell, guest)) ?? 0) < minBootS) throw error;
     throw new PauseError('reboot.deadline', describeNotBack(step.node, error.message));
   }
@@ -71,12 +71,12 @@ function describeNotBack(machine: string, seen: string): PauseReason {
 async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
   const { now, stopping, ...order } = await runQueries(getHostShell(context, node), {
-    now: bootAndInitStartIdQuery,
+    now: bootIdAndPid1StartTimeQuery,
     stopping: isShuttingDownQuery,
     timer: unitStateQuery(`${unit}.timer`),
     service: unitStateQuery(unit),
   });
-  if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'rebooted' };
+  if (unwrapQueryResultOrThrow(now) !== start) return { yes: true, detail: 'rebooted' };
   const isScheduled =
     !stopping.known || stopping.value || Object.values(order).some((state) => !state.known || state.value.kind !== 'absent');
   return { ...notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
@@ -107,7 +107,7 @@ async function handleShutdownTimeout(
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const unit = guestOperationUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
   const start = await readSystemdJobState(hostShell, unit);
   if (start.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is starting the guest` };
@@ -123,7 +123,11 @@ async function handleShutdownTimeout(
     return undefined;
   }
   if (!didCommandFailBeforeTouchingGuest(log) && !(await isIgnoringShutdown(step, context))) return stillRunning;
-  await context.record({ type: 'loan.returned', loan: buildStoppedGuestRecord(step, hostShell.host.name), detail: 'it is still running' });
+  await context.record({
+    type: 'loan.returned',
+    loan: buildStoppedGuestJournalEntry(step, hostShell.host.name),
+    detail: 'it is still running',
+  });
   throw new PauseError('reboot.refused', {
     what: `${step.node} could not be restarted`,
     seen: cause,
@@ -149,30 +153,30 @@ export const restartMachineHandler = defineMachineStep(
   },
   {
     remember: async (step, context) => {
-      const bootId = await runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery);
-      const before = getMachineBaselineList(step, 'start', context)?.[0] ?? bootId;
+      const bootId = await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery);
+      const before = getListRecordedBeforePatching(step, 'start', context)?.[0] ?? bootId;
       // The guest may have been restarted since its upgrade because its node rebooted or lost power. In that case, another restart is
       // unnecessary.
       return { start: before !== bootId && (await readRestartReasons(step, context)).length === 0 ? before : bootId };
     },
-    dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),
+    dependencies: (step, { start }, context) => readDependenciesDisruptedByRestart(step, start, context),
     run: async (step, { start }, context) => {
-      if ((await queryOrThrowStepNotStarted(runQuery(getHostShell(context, step.node), bootAndInitStartIdQuery))) !== start) return;
+      if ((await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery))) !== start) return;
       if (step.guest === undefined) return scheduleReboot(getHostShell(context, step.node), context.state().run);
-      const { hostShell, guest } = getGuestNodeShell(step, context);
-      await context.record({ type: 'loan.taken', loan: buildStoppedGuestRecord(step, hostShell.host.name) });
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+      await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
       await startSystemdJob(hostShell, getRestartUnit(step, context), guestRestartArgv(guest, guestShutdownTimeoutS));
     },
     probe: async (step, { start }, context) => {
       if (step.guest === undefined) return probeSelfReboot(step, start, context);
-      const { hostShell } = getGuestNodeShell(step, context);
+      const { hostShell } = getShellOnNodeHostingGuest(step, context);
       const job = await readSystemdJobState(hostShell, getRestartUnit(step, context));
       if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is restarting the guest` };
       const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
       if (late !== undefined) return late;
       if ((await readGuestBootId(step, context)) === start) return { ...notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, getRestartUnit(step, context), job.kind);
-      const change = buildStoppedGuestRecord(step, hostShell.host.name);
+      const change = buildStoppedGuestJournalEntry(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         return { yes: true, detail: 'already restarted with its node' };
       await context.record({ type: 'loan.returned', loan: change });

@@ -1,8 +1,8 @@
 /** Compares two baselines of a machine, and describes what has stopped working. */
 import { buildAutostartKey } from '../clients/autostart.ts';
-import type { MachineBaseline, ExtraMachineBaselineChecks } from './read-baseline.ts';
+import type { MachineHealthBaseline, StageSpecificHealthChecks } from './read-baseline.ts';
 
-const missingItemMessages: Readonly<Record<string, (name: string, before: MachineBaseline) => string>> = {
+const missingItemMessages: Readonly<Record<string, (name: string, before: MachineHealthBaseline) => string>> = {
   services: (name) => `service ${name} is not running`,
   ports: (name, { ports = [], programs = [] }) => {
     const program = programs[ports.indexOf(name)] ?? '';
@@ -13,7 +13,7 @@ const missingItemMessages: Readonly<Record<string, (name: string, before: Machin
   answers: (name) => `${name} does not respond`,
 };
 
-export interface MachineBaselineDifference {
+export interface MachineHealthBaselineDifference {
   /** Messages about services, ports, mounts or containers that should have started automatically but are missing or have failed. */
   readonly regressions: readonly string[];
   /** Problems that a rollback would not fix: status information that can no longer be read, and hardware faults such as a failing disk. */
@@ -27,11 +27,11 @@ const hardwareLists: readonly string[] = ['disks'];
 const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
 
 /** Returns what has disappeared or failed since the baseline was recorded. */
-export function diffMachineBaselines(
-  before: MachineBaseline,
-  current: MachineBaseline,
-  extra: ExtraMachineBaselineChecks['missing'] = {},
-): MachineBaselineDifference {
+export function diffMachineHealthAgainstBaseline(
+  before: MachineHealthBaseline,
+  current: MachineHealthBaseline,
+  extra: StageSpecificHealthChecks['missing'] = {},
+): MachineHealthBaselineDifference {
   const counts = (what: string, name: string): boolean | 'not-undone' => {
     if (hardwareLists.includes(what)) return 'not-undone';
     return !autostartOnlyLists.includes(what) || before['lasting']?.includes(buildAutostartKey(what, name)) === true;

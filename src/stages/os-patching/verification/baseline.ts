@@ -7,20 +7,22 @@ import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { getMachinePatchSteps } from '../../../engine/machines/turn-steps.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
-import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
-import { type ExtraMachineBaselineChecks, readBaseline, type MachineBaseline } from './read-baseline.ts';
-import { type MachineBaselineDifference, diffMachineBaselines } from './baseline-diff.ts';
+import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { type StageSpecificHealthChecks, readBaseline, type MachineHealthBaseline } from './read-baseline.ts';
+import { type MachineHealthBaselineDifference, diffMachineHealthAgainstBaseline } from './baseline-diff.ts';
 
-const noExtraChecks: ExtraMachineBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
+const noExtraChecks: StageSpecificHealthChecks = { read: () => Promise.resolve({}), missing: {} };
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
-export function createMachineBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
+export function createHealthComparisonStepHandlers(
+  extra = noExtraChecks,
+): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
   return {
     look: createRecordBaselineHandler(extra),
     precheck: compareWithBaseline(extra, finishTurnNow),
@@ -35,14 +37,14 @@ export function createMachineBaselineHandlers(extra = noExtraChecks): Readonly<R
  */
 async function readGuestLock(step: MachineStep, context: RunContext): Promise<string | undefined> {
   if (step.guest === undefined) return undefined;
-  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const status = await runQuery(hostShell, guestStatusQuery(guest));
   if (status.kind === 'not-here') throw new UnreadableStateError(`${step.node} is migrating to another node`);
   return status.lock;
 }
 
 /** Creates the step that records the baseline. The step then waits until the guest is not locked, for example by a backup. */
-const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
+const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
   defineMachineStep(
     {
       deadlineKeys: ['drain'],
@@ -54,7 +56,7 @@ const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
     {
       remember: (step, context) => readBaseline(step, context, extra, true),
       run: () => Promise.resolve(),
-      probe: async (step, before: MachineBaseline, context) => {
+      probe: async (step, before: MachineHealthBaseline, context) => {
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
         const lock = await readGuestLock(step, context);
         if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
@@ -73,7 +75,11 @@ const createRecordBaselineHandler = (extra: ExtraMachineBaselineChecks) =>
         return { yes: true, detail: `${pluralize(services.length, 'service')}, ${pluralize(ports.length, 'port')}${also}` };
       },
       pollMs: 2000,
-      onTimeout: pauseOnTimeout('check.blocked', (node) => `${node} cannot be patched now`, 'once that is resolved: proxroll run'),
+      onTimeout: createPauseOnTimeoutHandler(
+        'check.blocked',
+        (node) => `${node} cannot be patched now`,
+        'once that is resolved: proxroll run',
+      ),
     },
   );
 
@@ -97,7 +103,7 @@ const stableForMs = 10_000;
 const giveUpAfterMs = { service: 60_000, other: 3 * 60_000 };
 
 /** A callback that decides what to do when a machine is less healthy after patching than it was before. */
-type OnDifference = (step: MachineStep, difference: MachineBaselineDifference, context: RunContext) => Promise<StepProbeResult>;
+type OnDifference = (step: MachineStep, difference: MachineHealthBaselineDifference, context: RunContext) => Promise<StepProbeResult>;
 
 const failTurn: OnDifference = (step, difference) => {
   const code = difference.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
@@ -109,15 +115,15 @@ const failTurn: OnDifference = (step, difference) => {
  * guest, so the guest's remaining steps, including the restart, run immediately.
  */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
-  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
+  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachinePatchSteps(node, context.state()).rest });
   return { yes: true, detail: `${describeDamage(difference)}, so the guest is restarted now instead of when its node reboots` };
 };
 
-function describeDamage({ regressions: worse, beyondRollback: notUndone }: MachineBaselineDifference): string {
+function describeDamage({ regressions: worse, beyondRollback: notUndone }: MachineHealthBaselineDifference): string {
   return [...worse, ...notUndone].join('; ');
 }
 
-const compareWithBaseline = (extra: ExtraMachineBaselineChecks, onDifference: OnDifference) =>
+const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnDifference) =>
   defineMachineStep(
     {
       deadlineKeys: ['rejoin'],
@@ -131,10 +137,10 @@ const compareWithBaseline = (extra: ExtraMachineBaselineChecks, onDifference: On
       probe: async (step, _memo, context) => {
         const { clock } = context.runtime.ports;
         const { steps } = context.state();
-        const stored = (getStepMemo(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineBaseline;
+        const stored = (getStepRecoveryData(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineHealthBaseline;
         const before = extra.upgradeStored?.(stored) ?? stored;
         const current = await readBaseline(step, context, extra, false);
-        const difference = diffMachineBaselines(before, current, extra.missing);
+        const difference = diffMachineHealthAgainstBaseline(before, current, extra.missing);
         const damage = describeDamage(difference);
         const isDown = (before['services'] ?? []).some((name) => current['services']?.includes(name) === false);
         const observations = getLastObservations(context);

@@ -9,11 +9,11 @@ import {
   globalIpAddressesQuery,
   podmanContainersQuery,
   runningServicesQuery,
-  bootAndInitStartIdQuery,
+  bootIdAndPid1StartTimeQuery,
 } from '../../../clients/linux/os-facts.ts';
 import {
   mountsExpectedAfterBootQuery,
-  processServicesQuery,
+  systemdServiceByProcessQuery,
   autostartContainersQuery,
   getContainerServiceName,
   isSwarmTask,
@@ -21,7 +21,7 @@ import {
   listAutostartedItems,
   listFailedEnabledUnits,
   buildAutostartKey,
-  type AutostartFacts,
+  type BootAutostartInventory,
 } from '../clients/autostart.ts';
 import { netstatListenersQuery, openrcEnabledServicesQuery, openrcStartedServicesQuery } from '../clients/openrc.ts';
 import { runQueryList, runQueries } from '../../../clients/core/query.ts';
@@ -37,17 +37,17 @@ import { listPassingServiceChecks } from './service-probes.ts';
  * Records what is running on a machine, as lists of names under keys such as `services` or `ports`. A key is absent if its list could not
  * be read.
  */
-export interface MachineBaseline {
+export interface MachineHealthBaseline {
   readonly [what: string]: readonly string[];
 }
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
-export interface ExtraMachineBaselineChecks {
-  read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
+export interface StageSpecificHealthChecks {
+  read(step: MachineStep, context: RunContext): Promise<MachineHealthBaseline>;
   /** Maps the key of each list to a function that formats the message for an item that has disappeared. */
   readonly missing: Readonly<Record<string, (name: string) => string>>;
   /** Converts a baseline that an earlier release stored to the current format. */
-  readonly upgradeStored?: (baseline: MachineBaseline) => MachineBaseline;
+  readonly upgradeStored?: (baseline: MachineHealthBaseline) => MachineHealthBaseline;
 }
 
 const baselineQueries = {
@@ -62,7 +62,7 @@ const baselineQueries = {
   podman: podmanContainersQuery,
   failed: failedUnitsQuery,
   addresses: globalIpAddressesQuery,
-  start: bootAndInitStartIdQuery,
+  start: bootIdAndPid1StartTimeQuery,
 };
 
 /**
@@ -73,9 +73,9 @@ const baselineQueries = {
 export async function readBaseline(
   step: MachineStep,
   context: RunContext,
-  extra: ExtraMachineBaselineChecks,
+  extra: StageSpecificHealthChecks,
   isFirstReading: boolean,
-): Promise<MachineBaseline> {
+): Promise<MachineHealthBaseline> {
   const hostShell = getHostShell(context, step.node);
   const {
     listeners: withPrograms,
@@ -142,11 +142,11 @@ async function readAutostartFacts(
   hostShell: HostShell,
   { docker, podman }: Readonly<Record<'docker' | 'podman', readonly string[]>>,
   enabled: readonly string[],
-): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
+): Promise<Pick<BootAutostartInventory, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
   // Podman has no daemon, so its containers start at boot only if this service is enabled.
   const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
   const { owners, mountedAtBoot } = await runQueries(hostShell, {
-    owners: processServicesQuery,
+    owners: systemdServiceByProcessQuery,
     mountedAtBoot: mountsExpectedAfterBootQuery,
   });
   const restarted = await runQueryList(hostShell, [

@@ -1,6 +1,6 @@
 /** Probes a machine's services from outside: the configured `checks`, and DNS if the machine serves it. */
 import { runQuery } from '../../../clients/core/query.ts';
-import { isDnsServerResponding, nameServersQuery, findServiceCheckFailure } from '../../../clients/linux/service-check.ts';
+import { isDnsServerResponding, nameServersQuery, probeServiceAndGetFailure } from '../../../clients/linux/service-check.ts';
 import { getMachineSettings } from '../../../config/machine-settings.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -11,27 +11,27 @@ import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 const dnsTransports = ['udp', 'tcp'] as const;
 const formatDnsProbeName = (transport: (typeof dnsTransports)[number]): string => `DNS over ${transport.toUpperCase()}`;
 
-export interface MachineEndpoints {
+export interface MachineAddressesAndPorts {
   readonly addresses: readonly string[];
   /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
   readonly ports: readonly string[];
 }
 
 /** Detects any DNS server, such as Pi-hole, AdGuard Home, Unbound or BIND, by a non-loopback listener on port 53. */
-export function isDnsServer({ ports }: Pick<MachineEndpoints, 'ports'>): boolean {
+export function isDnsServer({ ports }: Pick<MachineAddressesAndPorts, 'ports'>): boolean {
   return ports.some((socket) => socket.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(socket));
 }
 
 export async function listPassingServiceChecks(
   step: MachineStep,
-  endpoints: MachineEndpoints,
+  endpoints: MachineAddressesAndPorts,
   { runtime }: RunContext,
 ): Promise<readonly string[]> {
   const [address] = endpoints.addresses;
   const names = address === undefined || !isDnsServer(endpoints) ? [] : dnsTransports;
   const passing = await Promise.all([
     ...getConfiguredServiceChecks(step, runtime).map(async (check) =>
-      (await findServiceCheckFailure(check, address, runtime.ports)) === undefined ? [check.text] : [],
+      (await probeServiceAndGetFailure(check, address, runtime.ports)) === undefined ? [check.text] : [],
     ),
     ...names.map(async (transport) =>
       (await isDnsServerResponding(address ?? '', transport, runtime.ports)) ? [formatDnsProbeName(transport)] : [],

@@ -33,13 +33,13 @@ export type PreflightScope =
     };
 
 /** A finding that does not have its check's name yet. `runPreflightChecks` adds the name. */
-export type FindingDraft = Omit<Finding, 'check'>;
+export type FindingWithoutCheckName = Omit<Finding, 'check'>;
 
 /** A check returns one finding, several findings, or an empty list if it passes. */
-export type CheckResult = FindingDraft | readonly FindingDraft[];
+export type PreflightCheckFindings = FindingWithoutCheckName | readonly FindingWithoutCheckName[];
 
 /** A check is a pure, synchronous function. */
-export type PreflightCheck = (context: PreflightContext) => CheckResult;
+export type PreflightCheck = (context: PreflightContext) => PreflightCheckFindings;
 
 export interface PreflightContext {
   readonly cluster: ClusterState;
@@ -55,7 +55,7 @@ export interface PreflightContext {
   readonly allHosts: readonly ReachableNode[];
   /** Predicts whether the node will be drained or rebooted. If not, a problem that would prevent a drain is only a warning. */
   readonly willEvacuate: (node: string) => boolean;
-  readonly ownedByRun: RunOwnedState;
+  readonly ownedByRun: ClusterChangesOwnedByRun;
 }
 
 export interface ReachableNode {
@@ -63,7 +63,7 @@ export interface ReachableNode {
   readonly facts: HostFacts;
 }
 
-export interface RunOwnedState {
+export interface ClusterChangesOwnedByRun {
   readonly run?: string;
   /** The nodes that the run has put into HA maintenance mode. */
   readonly maintenance: readonly string[];
@@ -92,12 +92,12 @@ export function createPreflightContext(cluster: ClusterState, config: Config, sc
 }
 
 /** Builds the finding that a check reports when it cannot read information that it needs. */
-export function buildUnreadableFactFinding(
+export function buildReadFailureFinding(
   subject: string,
   what: string,
   why: string,
   severity: FindingSeverity = 'unknown',
-): FindingDraft {
+): FindingWithoutCheckName {
   return {
     severity,
     subject,
@@ -111,7 +111,7 @@ export function buildUnreadableFactFinding(
  * Returns the severity of a problem that prevents draining or rebooting a node. The problem blocks the run only if the node will actually
  * be drained or rebooted; otherwise it is a warning.
  */
-export function getDrainObstacleSeverity(node: string, context: PreflightContext): 'blocker' | 'warning' {
+export function getSeverityOfDrainProblem(node: string, context: PreflightContext): 'blocker' | 'warning' {
   return context.willEvacuate(node) ? 'blocker' : 'warning';
 }
 

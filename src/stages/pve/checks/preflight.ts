@@ -6,28 +6,28 @@ import type { Config } from '../../../config/schema.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { checkBackups } from './guests/backups.ts';
-import { checkRebootDue, checkBootLoader, checkBootStateIsReadable, checkNextBoot, checkNewKernelFallback } from './nodes/boot.ts';
+import { checkRebootDue, checkBootLoader, checkBootStateIsReadable, checkNodeWillBoot, checkNewKernelFallback } from './nodes/boot.ts';
 import { checkCeph } from './cluster/ceph.ts';
 import { checkConfiguredNodesAndGuestsExist } from './cluster/config-names.ts';
-import { checkAptCacheSpace, checkBootSpace, checkRootSpace } from './nodes/disk-space.ts';
-import { checkAptHolds, checkDpkg, checkUnattendedUpgrades } from './nodes/dpkg.ts';
-import { checkGuestMoves } from './guests/migration.ts';
+import { checkAptCacheSpace, checkBootPartitionSpace, checkRootFileSystemSpace } from './nodes/disk-space.ts';
+import { checkAptHolds, checkDpkgDatabaseConsistent, checkUnattendedUpgrades } from './nodes/dpkg.ts';
+import { checkGuestsCanMigrate } from './guests/migration.ts';
 import { checkGuestPolicy } from './guests/policy.ts';
-import { checkGuestLocks, checkGuestState } from './guests/state.ts';
-import { checkHa } from './cluster/ha.ts';
+import { checkGuestLocks, checkGuestsCanBeMovedOrStopped } from './guests/state.ts';
+import { checkHaManagerHealth } from './cluster/ha.ts';
 import { checkMemoryCapacity } from './guests/memory.ts';
 import { checkPendingPackages } from './nodes/packages.ts';
-import { checkLoadBalancers } from './cluster/load-balancers.ts';
+import { checkGuestLoadBalancersInactive } from './cluster/load-balancers.ts';
 import { checkQuorum } from './cluster/quorum.ts';
 import { checkNodesOnline, checkSshAccess } from './cluster/reachability.ts';
 import { checkRepositories, checkSubscription } from './nodes/repositories.ts';
 import { createPreflightContext, type PreflightCheck, type PreflightScope } from './check-context.ts';
-import { checkStorageServers, addStorageConsumerWarnings } from './cluster/storage-servers.ts';
+import { checkStorageOutagesDuringReboot, addStorageConsumerWarnings } from './cluster/storage-servers.ts';
 import { checkStorages, checkZfs } from './nodes/storages.ts';
 import { checkBackupServer, checkRunningTasks } from './nodes/tasks.ts';
-import { checkOutdatedProcesses, checkFailedUnits, checkServices } from './nodes/services.ts';
-import { checkCorosyncConfig, checkClocks, checkPveVersions } from './cluster/consistency.ts';
-import { checkHolds, checkLeftoverUnits, checkClusterLock, checkMaintenanceWindow } from './cluster/start-conditions.ts';
+import { checkOutdatedProcesses, checkFailedUnits, checkEssentialNodeServices } from './nodes/services.ts';
+import { checkCorosyncConfig, checkNodeClocksInSync, checkPveVersions } from './cluster/consistency.ts';
+import { checkNodeHoldFiles, checkLeftoverSystemdUnits, checkClusterLock, checkMaintenanceWindow } from './cluster/start-conditions.ts';
 
 export type { PreflightScope } from './check-context.ts';
 
@@ -40,40 +40,40 @@ export const preflightChecks = [
   ['online', checkNodesOnline],
   ['corosync-config', checkCorosyncConfig],
   ['ssh', checkSshAccess],
-  ['hold', checkHolds],
+  ['hold', checkNodeHoldFiles],
   ['versions', checkPveVersions],
-  ['clocks', checkClocks],
-  ['ha', checkHa],
+  ['clocks', checkNodeClocksInSync],
+  ['ha', checkHaManagerHealth],
   ['ceph', checkCeph],
   ['storages', checkStorages],
-  ['storage-servers', checkStorageServers],
+  ['storage-servers', checkStorageOutagesDuringReboot],
   ['tasks', checkRunningTasks],
-  ['proxlb', checkLoadBalancers],
-  ['leftovers', checkLeftoverUnits],
-  ['services', checkServices],
+  ['proxlb', checkGuestLoadBalancersInactive],
+  ['leftovers', checkLeftoverSystemdUnits],
+  ['services', checkEssentialNodeServices],
   ['failed-units', checkFailedUnits],
   ['backup-server', checkBackupServer],
   ['boot-facts', checkBootStateIsReadable],
   ['boot-loader', checkBootLoader],
-  ['next-boot', checkNextBoot],
+  ['next-boot', checkNodeWillBoot],
   ['reboot-due', checkRebootDue],
   ['new-kernel', checkNewKernelFallback],
   ['replaced-programs', checkOutdatedProcesses],
-  ['root-space', checkRootSpace],
-  ['boot-space', checkBootSpace],
+  ['root-space', checkRootFileSystemSpace],
+  ['boot-space', checkBootPartitionSpace],
   ['archive-space', checkAptCacheSpace],
   ['zfs', checkZfs],
-  ['dpkg', checkDpkg],
+  ['dpkg', checkDpkgDatabaseConsistent],
   ['repositories', checkRepositories],
   ['subscription', checkSubscription],
   ['packages', checkPendingPackages],
   ['apt-holds', checkAptHolds],
   ['unattended-upgrades', checkUnattendedUpgrades],
   ['backups', checkBackups],
-  ['guest-state', checkGuestState],
+  ['guest-state', checkGuestsCanBeMovedOrStopped],
   ['guest-locks', checkGuestLocks],
   ['guest-policy', checkGuestPolicy],
-  ['guest-moves', checkGuestMoves],
+  ['guest-moves', checkGuestsCanMigrate],
   ['memory', checkMemoryCapacity],
 ] as const satisfies readonly (readonly [word: string, check: PreflightCheck])[];
 

@@ -4,7 +4,7 @@
  */
 import { guestStatusQuery, type GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { Query } from '../../../clients/core/query.ts';
-import type { GuestAccessViaNode } from '../../../ports/shell.ts';
+import type { GuestExecRoute } from '../../../ports/shell.ts';
 
 /**
  * A Perl script that prints the same output as `qm status` or `pct status`, but faster. The script runs the real command instead if the
@@ -42,7 +42,7 @@ exec @ARGV;
 `;
 
 /** Reads a guest's status like `guestStatusQuery`, but much faster. The result does not include the guest's uptime. */
-export function guestStateQuery(guest: Pick<GuestAccessViaNode, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
+export function guestStateQuery(guest: Pick<GuestExecRoute, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
   const { command, parse } = guestStatusQuery(guest);
   return { command: { ...command, argv: ['perl', '-e', guestStatePerlScript, ...command.argv] }, parse };
 }

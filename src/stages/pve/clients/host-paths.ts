@@ -1,11 +1,11 @@
 /** Reads the file type of paths on a node, following symbolic links. */
-import type { PathFacts } from '../../../model/cluster/node.ts';
+import type { FileTypeAndPermissions } from '../../../model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { rawQuery, listProgramStderrLines, nonEmptyLines, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 /** Maps the file type bits of a file mode (see `man inode`) to the kind of path. */
-const kindByMode: Readonly<Record<number, PathFacts['kind']>> = { 0x2000: 'device', 0x4000: 'folder', 0x6000: 'disk' };
+const kindByMode: Readonly<Record<number, FileTypeAndPermissions['kind']>> = { 0x2000: 'device', 0x4000: 'folder', 0x6000: 'disk' };
 
 /**
  * Reads the facts for each path. A path that does not exist is `missing`. A path that cannot be read, such as a share whose server is
@@ -14,7 +14,7 @@ const kindByMode: Readonly<Record<number, PathFacts['kind']>> = { 0x2000: 'devic
  * @param paths One or more distinct absolute paths.
  * @throws CommandFailedError, UnparsableOutputError
  */
-export function statPathsQuery(paths: readonly string[]): Query<ReadonlyMap<string, QueryResult<PathFacts>>> {
+export function statPathsQuery(paths: readonly string[]): Query<ReadonlyMap<string, QueryResult<FileTypeAndPermissions>>> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'stat', '-L', '-c', '%f %n', '--', ...paths), (result, source, fail) => {
     const found = new Map(
       nonEmptyLines(result.stdout).map((line) => {
@@ -29,14 +29,14 @@ export function statPathsQuery(paths: readonly string[]): Query<ReadonlyMap<stri
     const errors = listProgramStderrLines(result, 'stat');
     if (others.length !== errors.length || result.exitCode > 1) throw fail();
     const reasons = errors.map((line) => line.replace(/^.*: /, ''));
-    return new Map<string, QueryResult<PathFacts>>([
+    return new Map<string, QueryResult<FileTypeAndPermissions>>([
       ...[...found].map(([path, facts]) => [path, knownValue(facts)] as const),
       ...others.map((path, index) => [path, parseStatError(reasons[index] ?? '')] as const),
     ]);
   });
 }
 
-function parseStatError(reason: string): QueryResult<PathFacts> {
+function parseStatError(reason: string): QueryResult<FileTypeAndPermissions> {
   return /^(No such file or directory|Not a directory)$/.test(reason)
     ? knownValue({ kind: 'missing', executable: false })
     : unknownValue(reason);

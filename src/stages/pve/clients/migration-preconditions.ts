@@ -6,7 +6,13 @@ import { z } from 'zod';
 import type { GuestKind } from '../../../model/guests/guest.ts';
 import type { LocalDisk, MigrationPreconditions } from '../placement/preconditions.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import { lenientBoolean, lenientNumber, lenientString, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import {
+  lenientBooleanSchema,
+  lenientNumberSchema,
+  lenientStringSchema,
+  optionalJsonField,
+  parseJsonOutput,
+} from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { rawQuery, type Query } from '../../../clients/core/query.ts';
 
@@ -22,12 +28,12 @@ const perNodeSchema = z.union([
 ]);
 
 const diskSchema = z.looseObject({
-  volid: lenientString,
-  size: optionalJsonField(lenientNumber),
-  cdrom: optionalJsonField(lenientBoolean),
-  is_cloudinit: optionalJsonField(lenientBoolean),
-  is_tpmstate: optionalJsonField(lenientBoolean),
-  is_vmstate: optionalJsonField(lenientBoolean),
+  volid: lenientStringSchema,
+  size: optionalJsonField(lenientNumberSchema),
+  cdrom: optionalJsonField(lenientBooleanSchema),
+  is_cloudinit: optionalJsonField(lenientBooleanSchema),
+  is_tpmstate: optionalJsonField(lenientBooleanSchema),
+  is_vmstate: optionalJsonField(lenientBooleanSchema),
 });
 
 const vmSchema = z.looseObject({

@@ -12,9 +12,9 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { cephBaseArgv } from './ceph/command.ts';
-import { rebootGuardUnitName } from '../../../clients/linux/unit-names.ts';
+import { rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
 
-export interface RebootGuard {
+export interface RebootAlertTimerSettings {
   readonly run: string;
   readonly node: string;
   readonly afterS: number;
@@ -32,14 +32,14 @@ export interface RebootGuard {
  * $4 is `noout` if Ceph's noout flag must be removed from the node, or lists the flagged OSDs (`osd.2 osd.3`). Otherwise $3 and $4
  * are `-`.
  */
-export const rebootGuardScript = [
+export const rebootAlertTimerScript = [
   'said="proxroll: $1 has not come back from its reboot (run $2). What was borrowed for it is given back now; look at its console."',
   'logger -p daemon.err -t proxroll "$said"',
   'if [ "$3" = ha ]; then ha-manager crm-command node-maintenance disable "$1"; fi',
   `if [ "$4" = noout ]; then ${cephBaseArgv.join(' ')} osd unset-group noout "$1"; fi`,
   `case "$4" in osd.*) ${cephBaseArgv.join(' ')} osd unset-group noout $4;; esac`,
   'if [ -x /usr/sbin/sendmail ]; then printf "Subject: %s is not back (proxroll)\\n\\n%s\\n" "$1" "$said" | /usr/sbin/sendmail root; fi',
-  // This line sends the notifications that `writeRebootGuardNotifications` stored before the reboot. curl runs as the user `nobody`,
+  // This line sends the notifications that `writeRebootAlertNotifications` stored before the reboot. curl runs as the user `nobody`,
   // because it parses untrusted network responses.
   'if [ -s "/run/proxroll-guard-$2" ]; then setpriv --reuid=nobody --regid=nogroup --clear-groups curl --config - <"/run/proxroll-guard-$2" || logger -p daemon.err -t proxroll "not every receiver was told that $1 is not back (curl: $?)"; rm -f "/run/proxroll-guard-$2"; fi',
 ].join('; ');
@@ -59,7 +59,7 @@ const legacyGuardScript = [
 
 /** Returns the path of the file that holds the reboot guard's notifications. The file is on a tmpfs, and only root can read it. */
 function getMessagesPath(run: string): string {
-  return `/run/${rebootGuardUnitName(run)}`;
+  return `/run/${rebootTimeoutAlertUnitName(run)}`;
 }
 
 /**
@@ -67,7 +67,7 @@ function getMessagesPath(run: string): string {
  *
  * @throws CommandFailedError, ShellError
  */
-export async function writeRebootGuardNotifications(target: HostShell, run: string, text: string): Promise<void> {
+export async function writeRebootAlertNotifications(target: HostShell, run: string, text: string): Promise<void> {
   await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'install', '-m', '600', '/dev/null', getMessagesPath(run)));
   await runCommandOrThrow(target, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', getMessagesPath(run)), stdin: text });
 }
@@ -77,18 +77,21 @@ export async function writeRebootGuardNotifications(target: HostShell, run: stri
  *
  * @throws CommandFailedError, ShellError
  */
-export async function removeRebootGuardNotifications(target: HostShell, run: string): Promise<void> {
+export async function removeRebootAlertNotifications(target: HostShell, run: string): Promise<void> {
   await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', getMessagesPath(run)));
 }
 
-function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout, nooutOsds }: RebootGuard, script: string): ShellCommand {
+function buildStartGuardCommand(
+  { run, node, afterS, haMaintenance, noout, nooutOsds }: RebootAlertTimerSettings,
+  script: string,
+): ShellCommand {
   const timer = [`--on-active=${afterS}s`, '--timer-property=AccuracySec=1s', '--collect', '--quiet'];
   const nooutTargets = nooutOsds?.map((id) => `osd.${id}`).join(' ') ?? 'noout';
   const scriptArguments = [assertNotCliOption(node), run, haMaintenance ? 'ha' : '-', noout ? nooutTargets : '-'];
   return mutatingCommand(
     commandTimeoutsMs.systemd,
     'systemd-run',
-    `--unit=${rebootGuardUnitName(run)}`,
+    `--unit=${rebootTimeoutAlertUnitName(run)}`,
     ...timer,
     '--',
     'sh',
@@ -104,9 +107,9 @@ function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout, noout
  *
  * @throws CommandFailedError, ShellError
  */
-export async function startRebootGuard(target: HostShell, guard: RebootGuard): Promise<void> {
+export async function startRebootAlertTimer(target: HostShell, guard: RebootAlertTimerSettings): Promise<void> {
   try {
-    await runCommandOrThrow(target, buildStartGuardCommand(guard, rebootGuardScript));
+    await runCommandOrThrow(target, buildStartGuardCommand(guard, rebootAlertTimerScript));
   } catch (error) {
     if (!(error instanceof ShellError && error.kind === 'login')) throw error;
     await runCommandOrThrow(target, buildStartGuardCommand(guard, legacyGuardScript));

@@ -1,6 +1,6 @@
 /** Lists the backups on a storage. Source: API2/Storage/Content.pm in pve-storage, and `list_volumes` in its Plugin.pm and PBSPlugin.pm. */
 import { z } from 'zod';
-import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
+import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import type { Query } from '../../../clients/core/query.ts';
 import type { StoredBackup } from '../../../model/guests/backup.ts';
@@ -8,10 +8,10 @@ import type { StoredBackup } from '../../../model/guests/backup.ts';
 const volumeSchema = z.object({
   volid: z.string(),
   subtype: optionalJsonField(z.string()),
-  vmid: optionalJsonField(lenientNumber),
-  ctime: optionalJsonField(lenientNumber),
-  size: optionalJsonField(lenientNumber),
-  verification: optionalJsonField(z.object({ state: optionalJsonField(lenientString) })),
+  vmid: optionalJsonField(lenientNumberSchema),
+  ctime: optionalJsonField(lenientNumberSchema),
+  size: optionalJsonField(lenientNumberSchema),
+  verification: optionalJsonField(z.object({ state: optionalJsonField(lenientStringSchema) })),
 });
 
 /**

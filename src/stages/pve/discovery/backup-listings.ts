@@ -2,7 +2,7 @@
  * Lists the backups on the storages. Each listing starts a `pvesh` process and may spin up a disk, so as few storages as possible are
  * queried.
  */
-import { buildNodeHost } from '../../../clients/core/command.ts';
+import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
 import { createBackupChecker } from '../../../gates/backups.ts';
@@ -25,7 +25,7 @@ const maxClockLeadMs = 86_400_000;
  *
  * @param previous An earlier cluster state of the same run. Its listings are reused until a node logs a new backup.
  */
-export async function addBackupListings(
+export async function addStoredBackupsToClusterState(
   cluster: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
   previous?: ClusterState,
@@ -80,7 +80,7 @@ async function listBackups(
   const usable = cluster.nodes.filter(({ name, host }) => host.answered && rows.some((row) => row.node === name && row.available));
   const node = usable.find(({ name }) => name === cluster.ownNode) ?? usable[0];
   if (node === undefined) return unknownValue(`storage ${storage} is not available on ${rows.map((row) => row.node).join(', ')}`);
-  const listed = await tryQuery({ shell, host: buildNodeHost(node, cluster.ownNode) }, storedBackupsQuery(node.name, storage));
+  const listed = await tryQuery({ shell, host: buildNodeConnectionTarget(node, cluster.ownNode) }, storedBackupsQuery(node.name, storage));
   if (!listed.known) return unknownValue(toSingleLine(`storage ${storage} cannot be read: ${listed.why}`));
   return knownValue(keepNewestPerGuest(listed.value.filter(({ atMs }) => atMs <= cluster.takenAtMs + maxClockLeadMs)));
 }

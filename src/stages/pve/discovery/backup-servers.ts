@@ -9,12 +9,12 @@ import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { getGuestHost } from '../../../engine/machines/guest-host.ts';
+import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;
 
-export async function addBackupServerTasks(cluster: ClusterState, runtime: QueryRuntime): Promise<ClusterState> {
+export async function addBackupServerTasksToGuests(cluster: ClusterState, runtime: QueryRuntime): Promise<ClusterState> {
   const { guests } = cluster;
   if (!guests.known || !guests.value.some((guest) => isInterruptedBackupServer(guest, cluster, runtime))) return cluster;
   const all = guests.value.map(async (guest) => ({ ...guest, ...(await readBackupServerTasks(guest, cluster, runtime)) }));
@@ -27,7 +27,7 @@ export async function readBackupServerTasks(
   runtime: QueryRuntime,
 ): Promise<Pick<GuestFacts, 'serverTasks'>> {
   if (!isInterruptedBackupServer(guest, cluster, runtime)) return {};
-  const host = getGuestHost(guest, cluster, runtime.config);
+  const host = getGuestCommandTarget(guest, cluster, runtime.config);
   return { serverTasks: await tryQuery({ shell: runtime.ports.shell, host }, backupServerTasksQuery) };
 }
 

@@ -1,8 +1,13 @@
 /** Reads what currently depends on a machine, so that `assessMachineDowntime` can decide whether the machine may be stopped or restarted. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { guestToMachineIdentity, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
-import { assessMachineDowntime, type MachineDependency, type DisruptionVerdict } from '../../../gates/disruption.ts';
+import {
+  guestToMachineIdentity,
+  listStoragesServedByMachine,
+  listGuestsUsingMachineStorage,
+  type MachineIdentity,
+} from '../../../gates/dependencies.ts';
+import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
@@ -27,10 +32,10 @@ export async function readStorageDependencies(
   context: RunContext,
   fresh?: ClusterState,
 ): Promise<Dependencies> {
-  if (machines.every((machine) => listServedStorages(machine, context.getClusterState()).length === 0)) return [];
+  if (machines.every((machine) => listStoragesServedByMachine(machine, context.getClusterState()).length === 0)) return [];
   const cluster = fresh ?? (await refreshClusterState(context)).snapshot;
   const consumers: string[] = [];
-  for (const guest of new Set(machines.flatMap((machine) => listStorageConsumers(machine, cluster)))) {
+  for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
     // The guest states that pvestatd broadcasts are up to ten seconds old, so a guest that this run has stopped may still appear to be
     // running.
@@ -48,7 +53,7 @@ function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
  * Counts the votes that would remain without the quorum device. Each node is queried directly, because corosync is slow to notice a lost
  * node.
  */
-export async function readQuorumDependency(context: RunContext): Promise<QueryResult<MachineDependency>> {
+export async function readQuorumDependencyOnQdevice(context: RunContext): Promise<QueryResult<MachineDependency>> {
   const results = await Promise.all(
     context
       .getClusterState()
@@ -64,7 +69,7 @@ export async function readQuorumDependency(context: RunContext): Promise<QueryRe
 }
 
 /** Decides whether a drain may shut this guest down or restart it elsewhere, given the backup tasks and storages that depend on it. */
-export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<DisruptionVerdict> {
+export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<MachineDowntimeVerdict> {
   if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
   const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];

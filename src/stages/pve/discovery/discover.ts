@@ -5,7 +5,7 @@
  */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { readCephFacts } from '../clients/ceph/facts.ts';
-import { lockHolderQuery } from '../../../clients/proxmox/cluster/cluster-lock.ts';
+import { clusterLockHolderQuery } from '../../../clients/proxmox/cluster/cluster-lock.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { isNonConsoleTask, filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
@@ -13,12 +13,12 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import type { HostQueryResult, TaskFacts } from '../../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { addBackupListings } from './backup-listings.ts';
-import { addBackupServerTasks } from './backup-servers.ts';
-import { observeHost } from './observe-host.ts';
+import { addStoredBackupsToClusterState } from './backup-listings.ts';
+import { addBackupServerTasksToGuests } from './backup-servers.ts';
+import { collectNodeFacts } from './observe-host.ts';
 import { locateStorageServers } from './storage-servers.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { observeGuests, addReplicas, getClusterSettings } from './observe-guests.ts';
+import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-guests.ts';
 import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
 import { noVotes, observeQuorum, listMemberHosts, buildMembership, addQdeviceGuest, buildNodeFacts } from './membership.ts';
 import { tryRead } from './try-read.ts';
@@ -37,11 +37,11 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
   const needsTaskList = previous?.nodes.some(({ host }) => getReportedTasks(host) === undefined) ?? false;
   const [{ quorum, configured }, view, tasks, ceph, lock, nodes] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
-    observeGuests(local, clock.now()),
+    readGuestAndHaState(local, clock.now()),
     needsTaskList ? tryRead(() => readClusterTasks(local)) : undefined,
     readCephFacts(local),
-    tryQuery(local, lockHolderQuery),
-    Promise.all(listMemberHosts(members).map((host) => observeHost({ shell, host }, runtime.config, runtime.ports))),
+    tryQuery(local, clusterLockHolderQuery),
+    Promise.all(listMemberHosts(members).map((host) => collectNodeFacts({ shell, host }, runtime.config, runtime.ports))),
   ]);
   const reachable = listMemberHosts(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
   const [guests, hosts, running, servers] = await Promise.all([
@@ -66,7 +66,7 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
     ceph,
     lock,
   };
-  return addBackupServerTasks(await addBackupListings(state, runtime, previous), runtime);
+  return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(state, runtime, previous), runtime);
 }
 
 function getReportedTasks(host: HostQueryResult): readonly TaskFacts[] | undefined {

@@ -1,5 +1,5 @@
 /** Reads each node's hold file, with which an administrator keeps proxroll from patching that node. */
-import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
+import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -26,7 +26,7 @@ async function readOnlineMembers(local: HostShell): Promise<readonly Host[]> {
   try {
     const members = await readClusterMembers(local);
     if (members.kind === 'lone') return [{ name: members.ownNode, own: true }];
-    return members.nodes.filter(({ online }) => online).map((node) => buildNodeHost(node, members.ownNode));
+    return members.nodes.filter(({ online }) => online).map((node) => buildNodeConnectionTarget(node, members.ownNode));
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return [];

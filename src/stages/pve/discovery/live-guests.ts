@@ -62,7 +62,7 @@ export async function readNodeBootState(node: string, context: RunContext): Prom
 }
 
 /** Returns whether the node has booted since the wall-clock time `atMs`. */
-export function hasBootedSince(atMs: number, { uptimeS }: NodeBootState, context: RunContext): boolean {
+export function hasNodeBootedSince(atMs: number, { uptimeS }: NodeBootState, context: RunContext): boolean {
   return context.runtime.ports.clock.now() - uptimeS * 1000 >= atMs;
 }
 

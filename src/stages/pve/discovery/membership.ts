@@ -1,5 +1,5 @@
 /** Reads the quorum, and builds the list of cluster members with their votes. */
-import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
+import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { corosyncConfiguredVotesQuery, type CorosyncConfiguredVotes } from '../../../clients/proxmox/cluster/corosync-config.ts';
 import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { arpTableQuery } from '../clients/neighbours.ts';
@@ -67,7 +67,7 @@ export function buildMembership(
 
 export function listMemberHosts(members: ClusterMemberList): readonly Host[] {
   if (members.kind === 'lone') return [{ name: members.ownNode, own: true }];
-  return members.nodes.map((node) => buildNodeHost(node, members.ownNode));
+  return members.nodes.map((node) => buildNodeConnectionTarget(node, members.ownNode));
 }
 
 export function buildNodeFacts(

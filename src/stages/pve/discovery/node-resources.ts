@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../../clients/proxmox/cluster/cluster-con
 import { statPathsQuery } from '../clients/host-paths.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import type { HostQueryResult, NodePathFactsByName, PathFacts } from '../../../model/cluster/node.ts';
+import type { HostQueryResult, FileInfoByGuestConfigPath, FileTypeAndPermissions } from '../../../model/cluster/node.ts';
 import { listRequiredHostPaths, getStorageIdFromPath } from '../../../model/guests/host-paths.ts';
 import { mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Host, Shell } from '../../../ports/shell.ts';
@@ -54,7 +54,7 @@ export async function addNodeFiles(
       const found = new Map(
         groups.flatMap((group, groupIndex) => group.map((path) => [path, getPathFacts(results[groupIndex], path)] as const)),
       );
-      const files: NodePathFactsByName = Object.fromEntries(
+      const files: FileInfoByGuestConfigPath = Object.fromEntries(
         paths.map(([name, path]) => [name, mapQueryResult(found.get(path) ?? notQueried, (facts) => ({ ...facts, path }))]),
       );
       return { ...node, facts: { ...node.facts, files } };
@@ -65,7 +65,10 @@ export async function addNodeFiles(
 const kernelPathPattern = /^\/(dev|proc|sys)\//;
 const notQueried = unknownValue('it was not queried');
 
-function getPathFacts(result: QueryResult<ReadonlyMap<string, QueryResult<PathFacts>>> | undefined, path: string): QueryResult<PathFacts> {
+function getPathFacts(
+  result: QueryResult<ReadonlyMap<string, QueryResult<FileTypeAndPermissions>>> | undefined,
+  path: string,
+): QueryResult<FileTypeAndPermissions> {
   return result?.known === true ? (result.value.get(path) ?? notQueried) : (result ?? notQueried);
 }
 

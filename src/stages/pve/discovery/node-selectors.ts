@@ -2,12 +2,12 @@
 import type { Config } from '../../../config/schema.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
-import { mustLeaveBeforeReboot } from '../../../model/guests/evacuation-method.ts';
+import { mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
-export function buildNodeBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
+export function buildNodeHealthBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
   const facts = getHostFacts(cluster, name);
   return {
     bootId: facts.bootId.known ? facts.bootId.value : '',
@@ -71,7 +71,7 @@ export function listActiveGuests(cluster: ClusterState, name: string): readonly 
 
 /** Lists the node's active guests, except those whose policy lets them go down with the node. */
 export function listGuestsToEvacuate(cluster: ClusterState, name: string, config: Config): readonly GuestFacts[] {
-  return listActiveGuests(cluster, name).filter((guest) => mustLeaveBeforeReboot(guest, cluster, config));
+  return listActiveGuests(cluster, name).filter((guest) => mustEvacuateGuestBeforeReboot(guest, cluster, config));
 }
 
 export function isHaInUse(cluster: ClusterState): boolean {
@@ -100,7 +100,7 @@ export function getHostFacts(cluster: ClusterState, name: string): HostFacts {
  * @param rows The storage status of all nodes.
  * @param stopped The VMIDs of the guests that the run has stopped.
  */
-export function mayBeServedByStoppedGuest(storage: string, rows: readonly StorageFacts[], stopped: readonly number[]): boolean {
+export function mayStorageDependOnStoppedGuest(storage: string, rows: readonly StorageFacts[], stopped: readonly number[]): boolean {
   return stopped.length > 0 && rows.every((row) => row.storage !== storage || (row.shared && !row.available));
 }
 

@@ -36,7 +36,7 @@ export interface GuestAndHaState {
  *
  * @param nowMs The current time, used to compute the age of the HA manager's status.
  */
-export async function observeGuests(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
+export async function readGuestAndHaState(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
   const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
   const { placements, configs, cluster: clusterConfig } = files;
   const needsApi = written.known && written.value === undefined;
@@ -126,7 +126,7 @@ function buildReplicaFacts(
  *
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function observeHa(local: HostShell, nowMs: number): Promise<HaFacts> {
+export async function readHaManagerFacts(local: HostShell, nowMs: number): Promise<HaFacts> {
   const { status, resources } = await readHaState(local);
   return buildHaFacts(status, resources, nowMs / 1000);
 }

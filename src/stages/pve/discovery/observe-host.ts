@@ -11,7 +11,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { backupServerPackage, backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import {
   listPackagesChangedSinceBoot,
-  pickClusterCompatibilityVersions,
+  pickVersionsComparedBetweenNodes,
   type InstalledVersions,
   type PackageInstallTimes,
 } from '../../../clients/apt/dpkg.ts';
@@ -38,7 +38,7 @@ import {
   nodeUptimeQuery,
   type NodeUptime,
 } from '../../../clients/linux/host.ts';
-import { readDkms } from '../clients/boot/dkms.ts';
+import { readDkmsModuleFacts } from '../clients/boot/dkms.ts';
 import { dmesgErrorsQuery, mergeKernelErrors, kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
 import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { buildKernelFacts, kernelQueries } from '../../../clients/linux/kernel.ts';
@@ -68,7 +68,7 @@ import {
   isWatchdogUnstoppableQuery,
 } from '../clients/boot/soft-reboot.ts';
 import { zpoolStatusQuery } from '../clients/zpool.ts';
-import { readQuickBootHistory } from './quick-boot-history.ts';
+import { readKexecBootHistory } from './quick-boot-history.ts';
 import { getAptCacheFreeBytes, getConfiguredRebootMethod } from './node-selectors.ts';
 import { gib } from '../../../model/text/format.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -91,7 +91,7 @@ type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
  * @returns The facts, or the reason why the node is unreachable. An unreachable node does not throw, so that the other nodes are still
  * reported.
  */
-export async function observeHost(target: HostShell, config: Config, ports: ObserverPorts): Promise<HostQueryResult> {
+export async function collectNodeFacts(target: HostShell, config: Config, ports: ObserverPorts): Promise<HostQueryResult> {
   try {
     return { answered: true, facts: await observeFacts(target, config, ports) };
   } catch (error) {
@@ -168,7 +168,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     tasks: filterTasksSinceBoot(active, hostMs, uptimeS),
     backups: buildBackupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
-    ...omitUndefined({ dkms: await readDkms(target, installed) }),
+    ...omitUndefined({ dkms: await readDkmsModuleFacts(target, installed) }),
     ...(await readNeedrestart(target, installed, changed)),
     ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
       ? {}
@@ -179,7 +179,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
     // An expired hold is ignored.
     hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
-    versions: mapQueryResult(installed, pickClusterCompatibilityVersions),
+    versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
     // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
     pveVersion: getPveVersion(installed),
     ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined
@@ -329,7 +329,7 @@ async function readFastRestartFacts(
   return {
     isCounted: mapQueryResult(upFor, ({ softReboots }) => softReboots !== undefined),
     hasKexec: mapQueryResult(installed, (versions) => versions['kexec-tools'] !== undefined),
-    quickBoots: await readQuickBootHistory(store, target.host.name, bootId.known ? bootId.value : ''),
+    quickBoots: await readKexecBootHistory(store, target.host.name, bootId.known ? bootId.value : ''),
     ...(await runQueries(target, fastRestartQueries)),
   };
 }

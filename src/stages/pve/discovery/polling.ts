@@ -95,7 +95,7 @@ interface PollResult {
  * @param hasQueuedGuest Whether a guest is waiting to be moved.
  * @param hasFreeSlot Whether the concurrency limit allows another migration, start or stop.
  */
-export function classifyWhatGuestPollAwaits(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
+export function getGuestPollWaitReason(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
   if (hasQueuedGuest && (hasFreeSlot || operations === 0)) return 'anything';
   return operations === 0 ? 'ha-manager' : 'nothing';
 }

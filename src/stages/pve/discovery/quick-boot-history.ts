@@ -3,10 +3,10 @@
  * healthy from a normal reboot. It is disqualified if it does not come back healthy from a quick boot.
  */
 import type { FastRebootFacts } from '../../../model/cluster/node.ts';
-import { ignoreDiskFull, type StateStore } from '../../../ports/store.ts';
+import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
 
 /** Returns the path of a node's quick boot history, relative to the state folder. Deleting the file resets the history. */
-export const getQuickBootHistoryPath = (node: string) => `quick-boots/${node}`;
+export const getKexecBootHistoryPath = (node: string) => `quick-boots/${node}`;
 
 const earnedMarker = 'earned\n';
 
@@ -16,14 +16,14 @@ const earnedMarker = 'earned\n';
  * @param bootId The node's current boot ID. An attempt that was recorded under this ID does not count as failed, because the node has not
  * rebooted since.
  */
-export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRebootFacts['quickBoots']> {
-  const text = await store.read(getQuickBootHistoryPath(node));
+export async function readKexecBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRebootFacts['quickBoots']> {
+  const text = await store.read(getKexecBootHistoryPath(node));
   if (text === undefined) return 'not yet';
   return text === earnedMarker || text === formatAttemptMarker(bootId) ? 'earned' : 'lost';
 }
 
-export async function allowQuickBoots(store: StateStore, node: string): Promise<void> {
-  await ignoreDiskFull(store.write(getQuickBootHistoryPath(node), earnedMarker));
+export async function markNodeEligibleForKexec(store: StateStore, node: string): Promise<void> {
+  await ignoreDiskFullError(store.write(getKexecBootHistoryPath(node), earnedMarker));
 }
 
 /**
@@ -31,8 +31,8 @@ export async function allowQuickBoots(store: StateStore, node: string): Promise<
  *
  * @returns `false` if the disk is too full to record it.
  */
-export async function recordQuickBootAttempt(store: StateStore, node: string, bootId: string): Promise<boolean> {
-  return ignoreDiskFull(store.write(getQuickBootHistoryPath(node), formatAttemptMarker(bootId)));
+export async function recordKexecBootAttempt(store: StateStore, node: string, bootId: string): Promise<boolean> {
+  return ignoreDiskFullError(store.write(getKexecBootHistoryPath(node), formatAttemptMarker(bootId)));
 }
 
 function formatAttemptMarker(bootId: string): string {

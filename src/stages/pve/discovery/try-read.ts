@@ -1,6 +1,6 @@
 /** Turns a failed read into an unknown value, so that discovery can continue with the other facts. */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { runQueries, errorToUnknownValue, type Query, type QueryResults } from '../../../clients/core/query.ts';
+import { runQueries, errorToUnknownQueryResult, type Query, type QueryResults } from '../../../clients/core/query.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { ShellError } from '../../../ports/shell.ts';
 
@@ -8,7 +8,7 @@ export async function tryRead<T>(read: () => Promise<T>): Promise<QueryResult<T>
   try {
     return knownValue(await read());
   } catch (error) {
-    return errorToUnknownValue(error);
+    return errorToUnknownQueryResult(error);
   }
 }
 

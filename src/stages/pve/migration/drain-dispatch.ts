@@ -3,7 +3,7 @@
  * is written to the journal, so that the guest can be moved back later.
  */
 import { isAtIncomingMigrationLimit } from '../placement/concurrency.ts';
-import { guestToMachineIdentity, listStorageConsumers } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { chooseMigrationTarget, listMigrationTargets, type MigrationTargetChoice } from '../placement/targets.ts';
@@ -12,7 +12,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import {
-  canMoveToFreeCapacity,
+  isMethodUsableForRebalancing,
   evacuationNeedsTargetNode,
   evacuationRestartsGuest,
   chooseEvacuationMethod,
@@ -21,7 +21,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
-import { hasGuestWaitedTooLong, canOperateOnGuest, addFailedMoveAttempt, type MigrationStepState } from './mover.ts';
+import { hasGuestWaitedTooLong, isGuestUnlockedAndRetryDue, addFailedMoveAttempt, type MigrationStepState } from './mover.ts';
 import { getMigrationBlockersByNode, type MigrationPreconditionCache } from './precondition-cache.ts';
 import { startGuestOperation, findGuestTemporaryChange, recordGuestStopped, getActiveGuestMoves } from './guest-operation.ts';
 import { getFirstGuestOperation, findOnlineFallbackNode, findNodeWhereStartFailed } from './offline-move-phases.ts';
@@ -30,7 +30,7 @@ import {
   getMemoryReservedForHaMoves,
   getMemoryReservedForMoves,
   sumReservedBytesByTarget,
-  type ReservedBytesByTarget,
+  type ReservedBytesByTargetNodeOrStorage,
   findPlannedTargetNode,
   listPendingMovesToFreeCapacity,
 } from './reserved-capacity.ts';
@@ -188,7 +188,10 @@ function chooseDrainTarget(
   cluster: ClusterState,
   { records, context }: DrainState,
   obstacles: Readonly<Record<string, readonly string[]>> = {},
-  reserved: { readonly memory: ReservedBytesByTarget; readonly disks: ReservedBytesByTarget } = { memory: {}, disks: {} },
+  reserved: { readonly memory: ReservedBytesByTargetNodeOrStorage; readonly disks: ReservedBytesByTargetNodeOrStorage } = {
+    memory: {},
+    disks: {},
+  },
 ): MigrationTargetChoice {
   const { config } = context.runtime;
   const planned = findPlannedTargetNode(guest, guest.node, context.state());
@@ -237,10 +240,11 @@ export function listReadyMovesToFreeCapacity(
     if (
       records.get(guest.vmid).isCapacityMoveRejected ||
       activeMoves.some(({ vmid }) => vmid === guest.vmid) ||
-      !canMoveToFreeCapacity(method)
+      !isMethodUsableForRebalancing(method)
     )
       return [];
-    if (evacuationRestartsGuest(method, guest.kind) && listStorageConsumers(guestToMachineIdentity(guest), cluster).length > 0) return [];
+    if (evacuationRestartsGuest(method, guest.kind) && listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).length > 0)
+      return [];
     const target = listMigrationTargets(guest, cluster, config, options).find((candidate) => candidate.node === move.to);
     return target !== undefined && target.obstacles.length === 0 ? [{ guest, to: move.to }] : [];
   });
@@ -258,7 +262,7 @@ export async function tryStartMoveToFreeCapacity(
   drain: DrainState,
 ): Promise<boolean> {
   const { context } = drain;
-  if (!canOperateOnGuest(guest, drain) || isTargetAtMoveLimit(to, cluster, context)) return false;
+  if (!isGuestUnlockedAndRetryDue(guest, drain) || isTargetAtMoveLimit(to, cluster, context)) return false;
   if (await mustWaitForWork(guest, cluster, drain)) return false;
   const obstacles = await getMigrationBlockersByNode(guest, cluster, drain.preconditions);
   if (obstacles === 'not-now') return false;

@@ -20,7 +20,7 @@ import type { TemporaryGuestChange } from '../../../model/run/temporary-change.t
 import type { Argv } from '../../../ports/shell.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
+import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
@@ -41,7 +41,7 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
   const move = context.state().guests.at(-1);
   if (move === undefined) throw new Error('the journaled guest operation is missing from the run state');
-  await startSystemdJob(getHostShell(context, guest.node), getGuestOperationUnit(move, context), buildOperationArgv(guest, how, to));
+  await startSystemdJob(getHostShell(context, guest.node), getGuestOperationSystemdUnit(move, context), buildOperationArgv(guest, how, to));
 }
 
 export function getActiveGuestMoves(context: RunContext): readonly GuestMove[] {
@@ -70,7 +70,7 @@ export async function recordGuestStopped(
   });
 }
 
-export function getGuestOperationUnit(move: GuestMove, context: RunContext): string {
+export function getGuestOperationSystemdUnit(move: GuestMove, context: RunContext): string {
   return guestOperationUnitName(move.vmid, context.state().run, move.attempt);
 }
 
@@ -113,7 +113,7 @@ interface GuestLogKey {
 
 /** Saves the log of a failed operation in the run directory, because the node's systemd journal may be rotated. */
 export async function saveGuestOperationLog(key: GuestLogKey, log: string, context: RunContext): Promise<void> {
-  await saveRunFile(context.runtime.ports.store, context.state().run, getGuestLogName(key), `${log.trimEnd()}\n`);
+  await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, getGuestLogName(key), `${log.trimEnd()}\n`);
 }
 
 /** Returns a clause that points the user to the log of the guest's last failed operation, or an empty string if there is no log. */

@@ -5,7 +5,7 @@
 import { findFailureCauseInLog } from '../../../clients/core/failure-cause.ts';
 import { runningContainersQuery, classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
-import { runQuery, errorToUnknownValue } from '../../../clients/core/query.ts';
+import { runQuery, errorToUnknownQueryResult } from '../../../clients/core/query.ts';
 import {
   formatClearHaErrorHint,
   type GuestFacts,
@@ -20,7 +20,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type DrainStep, type StepId } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { findFailedHaServices, explainWhyNotInHaMaintenance, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { readClusterTasks, taskLogQuery } from '../clients/tasks.ts';
@@ -30,7 +30,7 @@ import { formatGuestLogHint, saveGuestOperationLog } from './guest-operation.ts'
  * Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance.
  */
 export function getHaServicesBeforeMaintenance(node: string, context: RunContext): ReadonlySet<string> {
-  const services = getStepMemo(context.state(), buildNodeStepId(node, 'maintenance-on'))?.['services'];
+  const services = getStepRecoveryData(context.state(), buildNodeStepId(node, 'maintenance-on'))?.['services'];
   return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
 }
 
@@ -310,7 +310,7 @@ async function readTaskLog(task: ClusterTask, context: RunContext): Promise<stri
     return await runQuery(getHostShell(context, task.node), taskLogQuery(task));
   } catch (error) {
     // An unreadable task log is not an error. This call rethrows only errors that indicate a bug, and its result is not needed.
-    errorToUnknownValue(error);
+    errorToUnknownQueryResult(error);
     return undefined;
   }
 }

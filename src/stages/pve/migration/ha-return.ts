@@ -1,7 +1,7 @@
 /** Moves HA guests back to their original node, or starts them again, in the cases where the HA manager does not do so by itself. */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { haResourcesQuery, requestHaMove, requestHaState } from '../../../clients/proxmox/ha-manager.ts';
+import { haResourcesQuery, requestHaServiceMigration, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatGuestTitle, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaNodePriorities } from '../../../model/guests/ha-rules.ts';
@@ -35,7 +35,7 @@ export async function restoreHaRequestedState(
   )
     return;
   try {
-    return await requestHaState(getLocalShell(context), sid, change.requested);
+    return await requestHaServiceStateChange(getLocalShell(context), sid, change.requested);
   } catch (error) {
     if (
       !(error instanceof CommandFailedError) ||
@@ -87,7 +87,7 @@ function isNodeAtLeastAsPreferred(guest: GuestFacts, node: string, cluster: Clus
 }
 
 /** Asks the HA manager to move a guest back to its original node. A guest without HA failback would otherwise stay where it is. */
-export async function requestHaMoveHome(
+export async function requestHaMoveToOriginalNode(
   guest: GuestFacts,
   change: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,
   mover: MigrationStepState,
@@ -124,7 +124,7 @@ export async function requestHaMoveHome(
     return;
   }
   record.haMoveRequestedAtMs = now;
-  await requestHaMove(getLocalShell(context), sid, change.home);
+  await requestHaServiceMigration(getLocalShell(context), sid, change.home);
 }
 
 function acceptsHaServices(node: string, { ha }: ClusterState): boolean {

@@ -8,7 +8,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { sleepUntilRemoteWorkEnds, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import { sleepUntilRemoteJobEnds, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -17,13 +17,13 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import {
   createUnresponsiveHostWarning,
   createUnresponsiveHostPause,
-  withdrawWarning,
+  retractRunWarning,
   type WarningEvent,
 } from '../../../engine/steps/unresponsive-hosts.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import { getStepLimits, getStepHandler } from '../../../engine/steps/step-limits.ts';
+import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../../engine/steps/step-limits.ts';
 import {
-  classifyWhatGuestPollAwaits,
+  getGuestPollWaitReason,
   readPmxcfsVersion,
   hasPmxcfsChanged,
   isGuestPollDue,
@@ -132,7 +132,7 @@ export async function moveGuests(
 ): Promise<GuestMoverRoundResult> {
   const { step, context } = mover;
   const { clock } = context.runtime.ports;
-  const { silenceMs = Number.POSITIVE_INFINITY } = getStepLimits(
+  const { silenceMs = Number.POSITIVE_INFINITY } = getStepTimeoutAndRetryLimits(
     getStepHandler(step, context.runtime.stages).traits,
     context.runtime.config,
   );
@@ -147,7 +147,7 @@ export async function moveGuests(
     if (key !== lastProgress.key || state !== lastProgress.state) lastProgress = { key, state, sinceMs: now };
     if (error === undefined) {
       lastResponseMs = now;
-      activeWarning = await withdrawWarning(activeWarning, 'the problem has cleared, and the run continues', context);
+      activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
     if (result.done || now >= deadlineMs) return result;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
@@ -168,7 +168,7 @@ export async function moveGuests(
       ({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start',
     );
     const nextMs = hasStoppedGuest ? guestMoverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, guestMoverPollIntervalMs);
-    await sleepUntilRemoteWorkEnds(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
+    await sleepUntilRemoteJobEnds(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
   }
 }
 
@@ -214,7 +214,7 @@ async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy)
     const dispatched = await strategy.dispatch(activeMoves);
     if (dispatched.done) return dispatched;
     const operations = listAwaitedMoves(mover).length;
-    const waitsFor = classifyWhatGuestPollAwaits(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
+    const waitsFor = getGuestPollWaitReason(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
     mover.lastPoll = recordGuestPoll(
       clock.elapsed(),
       { seen: dispatched.seen, waiting: dispatched.waiting, operations, waitsFor, files },
@@ -283,7 +283,7 @@ export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records
 }
 
 /** Returns whether the guest is unlocked and its retry delay has passed. */
-export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: MigrationStepState): boolean {
+export function isGuestUnlockedAndRetryDue({ vmid, lock }: GuestFacts, { records, context }: MigrationStepState): boolean {
   return lock === undefined && records.get(vmid).retryAtMs <= context.runtime.ports.clock.elapsed();
 }
 

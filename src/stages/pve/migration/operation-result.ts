@@ -15,18 +15,18 @@ import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { stopUnit, unitLogQuery } from '../../../clients/linux/systemd.ts';
 import { getGuestCliTool, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { getActiveDurationMs } from '../../../model/time/active-duration.ts';
+import { getDurationExcludingPausesMs } from '../../../model/time/active-duration.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { removeSystemdJob, pollSystemdJob, hasSystemdJobJustEnded, startSystemdJob, maxJobLogLines } from '../../debian/systemd-job.ts';
-import { hasBootedSince, readGuestState, readNodeBootState } from '../discovery/live-guests.ts';
+import { hasNodeBootedSince, readGuestState, readNodeBootState } from '../discovery/live-guests.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
 import {
   getMoveCancellationReason,
   formatGuestLogHint,
   saveGuestOperationLog,
-  getGuestOperationUnit,
+  getGuestOperationSystemdUnit,
   checkWhetherToCancelMove,
   shutdownGracePeriodMs,
 } from './guest-operation.ts';
@@ -58,7 +58,7 @@ export type GuestOperationResult =
  */
 export async function pollGuestOperation(move: GuestMove, context: RunContext, onSuccess?: () => void): Promise<GuestOperationResult> {
   const shell = getHostShell(context, move.from);
-  const unit = getGuestOperationUnit(move, context);
+  const unit = getGuestOperationSystemdUnit(move, context);
   // If the unit is known to have ended, its result and the guest's status are queried in parallel.
   const targetStatus = hasSystemdJobJustEnded(shell, unit, context) ? readGuestState(move.to, move.vmid, move.kind, context) : undefined;
   targetStatus?.catch(() => undefined);
@@ -85,7 +85,7 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   // The operation's duration excludes only those pauses of the run that began after the operation started. An earlier pause must not be
   // subtracted, because cancelling a paused run starts operations while that pause is still open.
   const pauses = context.state().pauses.filter(({ startedAtMs }) => startedAtMs > move.startedAtMs);
-  const tookMs = getActiveDurationMs(move.startedAtMs, context.runtime.ports.clock.now(), pauses);
+  const tookMs = getDurationExcludingPausesMs(move.startedAtMs, context.runtime.ports.clock.now(), pauses);
   if (location.kind === 'arrived') await context.record({ type: 'guest.arrived', vmid, title, on: location.on, tookMs });
   else {
     const begun = state.kind === 'absent' ? { begun: false as const } : {};
@@ -188,7 +188,7 @@ async function locateGuest(
   // After a boot, pve-guests starts the guests one by one. It skips guests that are locked or do not have `onboot` set.
   const boot = await readNodeBootState(node, context);
   const isDown = current.lock === undefined && current.status.kind === 'stopped';
-  if (isDown && !boot.startsGuests && hasBootedSince(move.startedAtMs, boot, context))
+  if (isDown && !boot.startsGuests && hasNodeBootedSince(move.startedAtMs, boot, context))
     return { kind: 'stayed', why: `the guest is stopped because ${node} went down`, stoppedOn: node };
   if (current.lock === undefined && (boot.isRecent || boot.startsGuests))
     throw new UnreadableStateError(`${move.title} is not running, but ${node} has just booted and may still start it`);
@@ -209,7 +209,7 @@ async function locateGuest(
  * Returns whether someone stopped the VM just before its live migration began. In that case `qm` logs a notice and migrates the VM offline.
  */
 async function wasStoppedBeforeMigration(move: GuestMove, context: RunContext): Promise<boolean> {
-  const log = await runQuery(getHostShell(context, move.from), unitLogQuery(getGuestOperationUnit(move, context), maxJobLogLines));
+  const log = await runQuery(getHostShell(context, move.from), unitLogQuery(getGuestOperationSystemdUnit(move, context), maxJobLogLines));
   return log.includes("VM isn't running. Doing offline migration");
 }
 

@@ -10,7 +10,7 @@ import { evacuationNeedsTargetNode, isHaManagedGuest, chooseEvacuationMethod } f
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { listMigrationObjections, type MigrationPreconditions } from '../placement/preconditions.ts';
+import { listMigrationPreconditionFailures, type MigrationPreconditions } from '../placement/preconditions.ts';
 import {
   supportsMigrationPreconditions,
   migrationPreconditionsQuery,
@@ -56,7 +56,7 @@ export function createMigrationPreconditionCache(node: string, context: RunConte
  * Returns the preconditions that were prefetched for the node's drain, or an empty cache. They are handed out only once, so a restarted
  * drain queries Proxmox VE again.
  */
-export function takeMigrationPreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
+export function consumePrefetchedPreconditions(node: string, context: RunContext): MigrationPreconditionCache {
   const cached = hasPrefetchedPreconditions(node, context) ? getPrefetchedCaches(context).get(node) : undefined;
   getPrefetchedCaches(context).clear();
   return cached?.preconditions ?? { context, answers: new Map() };
@@ -96,7 +96,7 @@ export async function getMigrationBlockersByNode(
   if (answer === 'not-now') return answer;
   if (answer === 'unavailable') return {};
   const { config } = preconditions.context.runtime;
-  const { everywhere, byNode } = listMigrationObjections(
+  const { everywhere, byNode } = listMigrationPreconditionFailures(
     guest,
     chooseEvacuationMethod(guest, cluster, config),
     answer,

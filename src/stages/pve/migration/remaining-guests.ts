@@ -1,12 +1,12 @@
 /** Finds the guests that still have to leave a node, and decides the order in which guests stop and start. */
 import type { Config } from '../../../config/schema.ts';
 import { getStorageDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
-import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
-import { isShutdownMethod, mustLeaveBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { isShutdownMethod, mustEvacuateGuestBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
@@ -24,9 +24,10 @@ export function listGuestsBlockingDrain(
   // Guests that are reported as stopped are checked too, because they may have been started since.
   const isSpared = (guest: GuestFacts) => sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
   const here = guests.filter(
-    (guest) => guest.node === node && (mustLeaveBeforeReboot(guest, cluster, config) || !needsEvacuation(guest)) && !isSpared(guest),
+    (guest) =>
+      guest.node === node && (mustEvacuateGuestBeforeReboot(guest, cluster, config) || !needsEvacuation(guest)) && !isSpared(guest),
   );
-  const consumers = sparesStopped === true ? [] : listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config);
+  const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
   return filterRunningGuests([...here, ...consumers], context);
 }
 
@@ -65,7 +66,7 @@ export async function listGuestsStoppedMidMove(guests: readonly GuestFacts[], co
  * Lists the running guests that will stop when the node reboots because their policy is `leave`. Guests that are already recorded in the
  * journal are omitted.
  */
-export function listGuestsStoppingWithNode(
+export function listGuestsStoppedByNodeReboot(
   node: string,
   { guests, snapshot: cluster }: ClusterWithGuests,
   context: RunContext,
@@ -80,8 +81,8 @@ export function listGuestsStoppingWithNode(
 }
 
 /** Records in the journal which guests will stop when the node reboots, so that the run can make sure that they start again afterwards. */
-export async function recordGuestsStoppingWithNode(node: string, observed: ClusterWithGuests, context: RunContext): Promise<void> {
-  for (const guest of listGuestsStoppingWithNode(node, observed, context)) {
+export async function recordGuestsStoppedByNodeReboot(node: string, observed: ClusterWithGuests, context: RunContext): Promise<void> {
+  for (const guest of listGuestsStoppedByNodeReboot(node, observed, context)) {
     const change = { kind: 'guest-left', vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
     await context.record({ type: 'loan.taken', loan: change });
   }
@@ -99,7 +100,12 @@ export function formatRemainingGuests(node: string, remaining: readonly GuestFac
  *
  * @param remaining All guests that still run on the node, including those that are being moved.
  */
-export function mayEvacuateGuestYet(guest: GuestFacts, remaining: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+export function isGuestReadyToEvacuate(
+  guest: GuestFacts,
+  remaining: readonly GuestFacts[],
+  cluster: ClusterState,
+  config: Config,
+): boolean {
   if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
   return remaining.every((other) => {
     if (other.vmid === guest.vmid) return true;
@@ -113,7 +119,7 @@ export function mayEvacuateGuestYet(guest: GuestFacts, remaining: readonly Guest
  *
  * @param others The guests that are waiting to start or are starting.
  */
-export function mayStartGuestYet(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
+export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
   return others.every((other) => !startsBefore(other, guest, others, cluster));
 }
 

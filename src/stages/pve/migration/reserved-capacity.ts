@@ -10,20 +10,27 @@ import { listMigrationTargets } from '../placement/targets.ts';
 import { getActiveGuestMoves } from './guest-operation.ts';
 
 /** Reserved bytes, keyed by node name for memory and by `NODE/STORAGE` for disk space. */
-export type ReservedBytesByTarget = Readonly<Record<string, number>>;
+export type ReservedBytesByTargetNodeOrStorage = Readonly<Record<string, number>>;
 
-function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): ReservedBytesByTarget {
+function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): ReservedBytesByTargetNodeOrStorage {
   const bytes: Record<string, number> = {};
   for (const [name, size] of parts) bytes[name] = (bytes[name] ?? 0) + size;
   return bytes;
 }
 
-export function sumReservedBytesByTarget(one: ReservedBytesByTarget, other: ReservedBytesByTarget): ReservedBytesByTarget {
+export function sumReservedBytesByTarget(
+  one: ReservedBytesByTargetNodeOrStorage,
+  other: ReservedBytesByTargetNodeOrStorage,
+): ReservedBytesByTargetNodeOrStorage {
   return sumByTarget([...Object.entries(one), ...Object.entries(other)]);
 }
 
 /** Returns the memory that the node's HA guests will use on their actual or planned targets. The HA manager may not check memory itself. */
-export function getMemoryReservedForHaMoves(node: string, { guests, ha }: ClusterState, context: RunContext): ReservedBytesByTarget {
+export function getMemoryReservedForHaMoves(
+  node: string,
+  { guests, ha }: ClusterState,
+  context: RunContext,
+): ReservedBytesByTargetNodeOrStorage {
   if (!guests.known || !ha.known || ha.value.kind === 'unused') return {};
   const { services } = ha.value;
   return sumByTarget(
@@ -36,7 +43,7 @@ export function getMemoryReservedForHaMoves(node: string, { guests, ha }: Cluste
 }
 
 /** Returns the space that active moves need on their targets' local storages. Part of it may already be written. */
-export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTarget {
+export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTargetNodeOrStorage {
   return sumByTarget(
     activeMoves.flatMap((move) => {
       const guest = findMovingGuest(move, cluster);
@@ -46,7 +53,7 @@ export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cl
   );
 }
 
-export function getMemoryReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTarget {
+export function getMemoryReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): ReservedBytesByTargetNodeOrStorage {
   return sumByTarget(
     activeMoves.flatMap((move) => {
       const guest = findMovingGuest(move, cluster);
@@ -97,7 +104,7 @@ function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): 
  * A guest always fits if that node runs only the guests that it had before the drain, however full it was then. Administrators tend to put
  * new guests on an empty node, so the usual memory check applies if other guests have appeared there.
  */
-export function listReasonsGuestNoLongerFitsHome(
+export function listCapacityObstaclesToGuestReturn(
   guest: GuestFacts,
   home: string,
   cluster: ClusterState,

@@ -1,7 +1,7 @@
 /** Decides what to do when a guest fails to move back to its home node, or fails to start there after the node was patched. */
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { buildNodeStepId, type ReturnGuestsStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
 import { formatGuestLogHint } from './guest-operation.ts';
@@ -101,7 +101,7 @@ export function listFailedGuestStarts(
  * @throws PauseError
  */
 export async function assertGuestsStartOnPatchedNode(
-  { id, node }: ReturnGuestsStep,
+  { id, node }: MoveGuestsBackStep,
   next: string | undefined,
   records: readonly Pick<GuestMoveRecord, 'vmid' | 'strandedReason'>[],
   context: RunContext,

@@ -3,11 +3,11 @@ import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { getTemporaryChangeId, formatRevertCommand, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
-import type { ReturnGuestsStep } from '../../../model/plan/step.ts';
+import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import { hasBootedSince, isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
+import { hasNodeBootedSince, isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
 import { formatGuestLogHint, findGuestTemporaryChange, shutdownGracePeriodMs } from './guest-operation.ts';
@@ -19,7 +19,7 @@ import { getNextOfflineMovePhase, findNodeWhereStartFailed } from './offline-mov
  * @returns `autostart-running` if the node is still starting its guests, `autostart-over` if it has finished without starting this one, and
  * `undefined` otherwise.
  */
-export async function detectHostRebootSinceMove(
+export async function detectNodeRebootSinceGuestMove(
   guest: GuestFacts,
   context: RunContext,
 ): Promise<'autostart-running' | 'autostart-over' | undefined> {
@@ -29,7 +29,7 @@ export async function detectHostRebootSinceMove(
     .at(-1);
   if (arrival === undefined || needsEvacuation(guest)) return undefined;
   const boot = await readNodeBootState(guest.node, context);
-  if (!hasBootedSince(arrival.startedAtMs, boot, context)) return undefined;
+  if (!hasNodeBootedSince(arrival.startedAtMs, boot, context)) return undefined;
   if (boot.startsGuests) return 'autostart-running';
   return (await isGuestUp(guest, context)) ? undefined : 'autostart-over';
 }
@@ -45,7 +45,7 @@ const maxShutdownDurationMs = 30 * 60_000;
  *
  * `qm shutdown` and `pct shutdown` stop waiting at their timeout, but the guest continues to shut down.
  */
-export async function findPendingShutdownStartMs(
+export async function findPendingShutdownRequestTimeMs(
   change: TemporaryGuestChange,
   guest: GuestFacts,
   context: RunContext,
@@ -78,10 +78,10 @@ async function listTaskTypesSince(vmid: number, sinceMs: number, context: RunCon
 }
 
 function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFacts, context: RunContext): number | undefined {
-  if (!mayInvolveGuestShutdown(change)) return undefined;
+  if (!canChangeInvolveGuestShutdown(change)) return undefined;
   if (change.askedAtMs !== undefined) return change.askedAtMs;
   // A guest that the run has migrated is only shut down for its offline move back, so only that shutdown can be pending.
-  if (change.kind === 'guest-moved') return findTimedOutShutdownStartMs(guest, change, context);
+  if (change.kind === 'guest-moved') return findTimedOutShutdownRequestTimeMs(guest, change, context);
   const { loanedAtMs, guests } = context.state();
   const takenAtMs = loanedAtMs[getTemporaryChangeId(change)] ?? 0;
   const last = guests.filter(({ vmid, startedAtMs }) => vmid === change.vmid && startedAtMs >= takenAtMs).at(-1);
@@ -93,7 +93,7 @@ function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFac
   return Math.max(last.startedAtMs, (last.endedAtMs ?? 0) - shutdownGracePeriodMs);
 }
 
-export function mayInvolveGuestShutdown(
+export function canChangeInvolveGuestShutdown(
   change: TemporaryGuestChange,
 ): change is Extract<TemporaryGuestChange, { readonly askedAtMs?: number }> {
   return change.kind === 'guest-stopped' || change.kind === 'guest-moved';
@@ -114,7 +114,7 @@ export async function checkGuestReturnComplete(
     case 'guest-moved':
       if ((await getNextOfflineMovePhase(guest, context)) !== undefined) return undefined;
       if (guest.node === change.home) return 'it is back';
-      if (needsEvacuation(guest) || (await detectHostRebootSinceMove(guest, context)) !== undefined) return undefined;
+      if (needsEvacuation(guest) || (await detectNodeRebootSinceGuestMove(guest, context)) !== undefined) return undefined;
       return (await isGuestUp(guest, context)) ? undefined : `someone else stopped it on ${guest.node}`;
     case 'guest-stopped':
       if (!(await isGuestUp(guest, context))) return undefined;
@@ -171,7 +171,7 @@ export async function recordManuallyStoppedGuests(node: string, context: RunCont
 }
 
 /** Returns when the guest was last asked to shut down for the move back to its original node, provided that this shutdown timed out. */
-export function findTimedOutShutdownStartMs(
+export function findTimedOutShutdownRequestTimeMs(
   { vmid, node }: GuestFacts,
   change: TemporaryGuestChange,
   context: RunContext,
@@ -193,7 +193,7 @@ export async function checkGuestRestartedSinceShutdown(
   if (askedAtMs === undefined) return false;
   const tasks = await listTaskTypesSince(guest.vmid, askedAtMs, context);
   if (!tasks.includes(guest.kind === 'qemu' ? 'qmstart' : 'vzstart')) return false;
-  if (mayInvolveGuestShutdown(change) && change.askedAtMs !== undefined) {
+  if (canChangeInvolveGuestShutdown(change) && change.askedAtMs !== undefined) {
     const { askedAtMs: _over, ...now } = change;
     await context.record({ type: 'loan.taken', loan: now });
   }
@@ -204,7 +204,7 @@ export async function checkGuestRestartedSinceShutdown(
  * Returns whether an earlier attempt in this run stopped the guest, failed to move it home or to start it there, and restarted it on its
  * current node. Another attempt would only cause more downtime.
  */
-export function wasGuestRestartedByFailedMoveHome({ vmid, node }: GuestFacts, beganAtMs: number, context: RunContext): boolean {
+export function wasGuestRestartedAfterFailedReturn({ vmid, node }: GuestFacts, beganAtMs: number, context: RunContext): boolean {
   const { clock } = context.runtime.ports;
   const stepBeganMs = clock.now() - (clock.elapsed() - beganAtMs);
   const moves = context.state().guests.filter((move) => move.vmid === vmid && move.startedAtMs < stepBeganMs);
@@ -252,7 +252,7 @@ export async function warnAboutStrandedGuest(
 }
 
 /** Returns whether this step has already warned that the guest stays where it is. The step no longer waits for such a guest. */
-export function wasStrandedGuestReported(change: TemporaryGuestChange, step: ReturnGuestsStep, context: RunContext): boolean {
+export function wasStrandedGuestReported(change: TemporaryGuestChange, step: MoveGuestsBackStep, context: RunContext): boolean {
   const { steps, warnings } = context.state();
   const state = steps.get(step.id);
   const sinceMs = state === undefined || state.status === 'waiting' ? Number.POSITIVE_INFINITY : state.startedAtMs;
@@ -260,7 +260,7 @@ export function wasStrandedGuestReported(change: TemporaryGuestChange, step: Ret
 }
 
 function hasPendingShutdown(change: TemporaryGuestChange): boolean {
-  return mayInvolveGuestShutdown(change) && change.askedAtMs !== undefined;
+  return canChangeInvolveGuestShutdown(change) && change.askedAtMs !== undefined;
 }
 
 function formatStrandedState(change: TemporaryGuestChange): string {
@@ -270,7 +270,7 @@ function formatStrandedState(change: TemporaryGuestChange): string {
   return change.kind === 'guest-moved' ? `remains on ${change.to}` : `is still stopped on ${change.home}`;
 }
 
-export function listGuestChangesToRevert({ node, vmids }: ReturnGuestsStep, context: RunContext): readonly TemporaryGuestChange[] {
+export function listGuestChangesToRevert({ node, vmids }: MoveGuestsBackStep, context: RunContext): readonly TemporaryGuestChange[] {
   return context
     .state()
     .loans.filter(

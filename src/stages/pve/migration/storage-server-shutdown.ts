@@ -2,7 +2,7 @@
  * Waits for the slow shutdown of a guest that serves storage to other guests. Such a guest may stop minutes after its shutdown command has
  * timed out, and the guests that use its storage must not be started in the meantime.
  */
-import { guestToMachineIdentity, listServedStorages } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
@@ -13,7 +13,7 @@ import { shutdownGracePeriodMs, startGuestOperation } from './guest-operation.ts
 export function findStorageServerGuest(vmid: number, context: RunContext): GuestFacts | undefined {
   const cluster = context.getClusterState();
   const guest = valueOrDefault(cluster.guests, []).find((candidate) => candidate.vmid === vmid);
-  return guest !== undefined && listServedStorages(guestToMachineIdentity(guest), cluster).length > 0 ? guest : undefined;
+  return guest !== undefined && listStoragesServedByMachine(guestToMachineIdentity(guest), cluster).length > 0 ? guest : undefined;
 }
 
 /**
@@ -22,7 +22,7 @@ export function findStorageServerGuest(vmid: number, context: RunContext): Guest
  *
  * @returns The title of that guest, or `undefined` if there is nothing to wait for.
  */
-export async function followStorageServerShutdown(context: RunContext): Promise<string | undefined> {
+export async function pollStorageGuestShutdown(context: RunContext): Promise<string | undefined> {
   const state = context.state();
   for (const move of state.guests) {
     if (move.how !== 'shutdown' || move.mayStop !== true || listMovesOfGuest(state, move.vmid).at(-1) !== move) continue;

@@ -35,18 +35,18 @@ export interface LocalDisk {
   readonly use: 'disk' | 'image' | 'carried';
 }
 
-export interface MigrationObjections {
+export interface MigrationPreconditionFailures {
   readonly everywhere: readonly string[];
   readonly byNode: Readonly<Record<string, readonly string[]>>;
 }
 
-export function listMigrationObjections(
+export function listMigrationPreconditionFailures(
   guest: GuestFacts,
   method: EvacuationMethod,
   preconditions: MigrationPreconditions,
   cluster: ClusterState,
   limits: DiskMigrationLimits,
-): MigrationObjections {
+): MigrationPreconditionFailures {
   const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
   return {
     everywhere: [

@@ -2,7 +2,7 @@
  * Chooses migration targets, either for one guest or for all guests of a node. The load changes over time, so a drain chooses again for
  * each guest.
  */
-import { compareNames, compareNamesNaturally } from '../../../model/text/compare-names.ts';
+import { compareNamesIgnoringCase, compareNamesNaturally } from '../../../model/text/compare-names.ts';
 import { formatBytes } from '../../../model/text/format.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import {
@@ -12,7 +12,7 @@ import {
   findTargetNodeObstacles,
   type MigrationCheckOptions,
 } from '../../../model/guests/migration-obstacles.ts';
-import { packIntoBins, type PackingBin, type PackingItem } from '../../../model/guests/bin-packing.ts';
+import { packIntoBins, type PackingBin, type BinPackingItem } from '../../../model/guests/bin-packing.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { findGuestsWithoutDiskSpace, findDiskCapacityObstacles, type DiskCopyCandidate } from '../../../model/guests/disk-capacity.ts';
@@ -26,7 +26,7 @@ export interface PlacementConfig extends GuestPolicyConfig {
   readonly limits: { readonly memory_reserve_percent: number } & DiskMigrationLimits;
 }
 
-export interface PlacementOptions extends MigrationCheckOptions {
+export interface MigrationTargetOptions extends MigrationCheckOptions {
   /** These nodes must not be used as targets. */
   readonly exclude?: readonly string[];
   /** For each node, the memory of the guests that are currently migrating to it. */
@@ -62,7 +62,7 @@ export function listMigrationTargets(
   guest: GuestFacts,
   cluster: ClusterState,
   config: PlacementConfig,
-  options: PlacementOptions = {},
+  options: MigrationTargetOptions = {},
 ): readonly MigrationTarget[] {
   const migrationOptions = getMigrationOptions(guest, cluster, config, options);
   return cluster.nodes
@@ -85,7 +85,7 @@ export function listMigrationTargets(
       (a, b) =>
         Math.min(1, a.obstacles.length) - Math.min(1, b.obstacles.length) ||
         getCapacitySortKey(b) - getCapacitySortKey(a) ||
-        compareNames(a.node, b.node),
+        compareNamesIgnoringCase(a.node, b.node),
     );
 }
 
@@ -96,7 +96,7 @@ export function chooseMigrationTarget(
   guest: GuestFacts,
   cluster: ClusterState,
   config: PlacementConfig,
-  options: PlacementOptions = {},
+  options: MigrationTargetOptions = {},
 ): MigrationTargetChoice {
   const candidates = listMigrationTargets(guest, cluster, config, options);
   const first = candidates[0];
@@ -139,7 +139,7 @@ export function placeGuests(
   guests: readonly GuestFacts[],
   cluster: ClusterState,
   config: PlacementConfig,
-  options: PlacementOptions = {},
+  options: MigrationTargetOptions = {},
 ): GuestPlacementResult {
   const nodes = cluster.nodes.map((node) => node.name).filter((name) => options.exclude?.includes(name) !== true);
   const capacities = nodes.map((node) => ({ node, capacityBytes: getUnreservedCapacity(node, cluster, config, options) }));
@@ -147,7 +147,7 @@ export function placeGuests(
     capacityBytes.known ? [{ name: node, roomBytes: capacityBytes.value }] : [],
   );
   const unplaceable: UnplaceableGuest[] = [];
-  const fitting: PackingItem[] = [];
+  const fitting: BinPackingItem[] = [];
   const copied: DiskCopyCandidate[] = [];
   // Node-level obstacles are computed only once, because there may be thousands of guests and dozens of nodes.
   const unfit = new Map(capacities.map(({ node, capacityBytes }) => [node, listNodeObstacles(node, capacityBytes, cluster)]));
@@ -247,7 +247,7 @@ function getUnreservedCapacity(
   node: string,
   cluster: ClusterState,
   config: PlacementConfig,
-  options: PlacementOptions,
+  options: MigrationTargetOptions,
 ): QueryResult<number> {
   const capacity = getMemoryCapacity(node, cluster, config);
   return capacity.known ? knownValue(capacity.value - (options.reservedBytes?.[node] ?? 0)) : capacity;

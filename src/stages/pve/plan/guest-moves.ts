@@ -6,7 +6,7 @@ import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { isBasicHaScheduler, isDynamicHaScheduler } from '../clients/ha-scheduler.ts';
 import { hasHaFailback, getHaNodePriorities, listHaServicesOnNode } from '../../../model/guests/ha-rules.ts';
-import { simulateGreedyMoves, findFailoverShortages } from '../placement/solver/bounds.ts';
+import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/solver/bounds.ts';
 import type { PlacementMove, PlacementGuest, PlacementProblem, PlacementAffinityRule } from '../placement/solver/problem.ts';
 import { solvePlacement, type PlacementSolution } from '../placement/solver/solve.ts';
 import {
@@ -19,7 +19,7 @@ import type { PlannedGuestMigration, MigrationPlanSummary, NodePlan } from '../.
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
-  canMoveToFreeCapacity,
+  isMethodUsableForRebalancing,
   evacuationNeedsTargetNode,
   chooseEvacuationMethod,
   type EvacuationMethod,
@@ -131,7 +131,7 @@ function buildPlacementProblem(
         node,
         allowed: shared,
         ...describeMover(guest, method, names, cluster),
-        ...(canMoveToFreeCapacity(method) ? {} : { neverDisplaced: true }),
+        ...(isMethodUsableForRebalancing(method) ? {} : { neverDisplaced: true }),
       });
     }
   return {
@@ -269,7 +269,7 @@ function summarizeMoves({ problem, guests, solution }: GuestMoveSearchResult): M
       ...(solution.kind === 'not-found' && solution.sentTo !== undefined ? { sentTo: name(solution.sentTo) } : {}),
       without,
     };
-  const spare = findFailoverShortages(problem, solution.turns).map(({ node, also, missingBytes }) => ({
+  const spare = findFailoverMemoryShortages(problem, solution.turns).map(({ node, also, missingBytes }) => ({
     node: name(node),
     also: name(also),
     missingBytes,

@@ -3,7 +3,7 @@
  * the upgrade only if one of its packages would cut their network.
  */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -39,7 +39,7 @@ export function listGuestsToShutDown(node: string, cluster: ClusterState, config
         (needsEvacuation(guest) || (mayAutostart && startsWithNode(guest))) &&
         isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
     ),
-    ...listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
+    ...listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config),
   ];
 }
 
@@ -55,7 +55,7 @@ function startsWithNode({ ha, config }: GuestFacts): boolean {
 export function deferGuestShutdown(steps: readonly Step[], node: string): readonly Step[] {
   const insertIndex = steps.findIndex(({ kind }) => kind === 'guard-on' || kind === 'reboot');
   const stop: Step = { id: buildNodeStepId(node, 'stop-guests'), kind: 'stop-guests', node, why: 'right before the reboot' };
-  return skipShutdownInDrains(steps).flatMap((step, index) => (index === insertIndex ? [stop, step] : [step]));
+  return excludeShutdownGuestsFromDrains(steps).flatMap((step, index) => (index === insertIndex ? [stop, step] : [step]));
 }
 
 /**
@@ -64,14 +64,14 @@ export function deferGuestShutdown(steps: readonly Step[], node: string): readon
  *
  * @param stop The original shutdown step.
  */
-export function repeatGuestShutdown(repeatedSteps: readonly Step[], stop: Step): readonly Step[] {
+export function addGuestShutdownStepOnResume(repeatedSteps: readonly Step[], stop: Step): readonly Step[] {
   if (!repeatedSteps.some(({ kind }) => kind === 'drain')) return repeatedSteps;
   const isGuard = ({ kind }: Step) => kind === 'guard-on';
-  return [...skipShutdownInDrains(repeatedSteps.filter((step) => !isGuard(step))), stop, ...repeatedSteps.filter(isGuard)];
+  return [...excludeShutdownGuestsFromDrains(repeatedSteps.filter((step) => !isGuard(step))), stop, ...repeatedSteps.filter(isGuard)];
 }
 
 /** Marks all drain steps so that they skip guests that a later step shuts down. */
-export function skipShutdownInDrains(steps: readonly Step[]): readonly Step[] {
+export function excludeShutdownGuestsFromDrains(steps: readonly Step[]): readonly Step[] {
   return steps.map((step) => (step.kind === 'drain' ? { ...step, sparesStopped: true } : step));
 }
 

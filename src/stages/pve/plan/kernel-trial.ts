@@ -1,10 +1,10 @@
 /** Predicts whether a node will boot a new kernel and whether its boot loader can select that kernel for a single boot. */
-import type { KernelTrial, HostFacts } from '../../../model/cluster/node.ts';
+import type { KernelTrialBoot, HostFacts } from '../../../model/cluster/node.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { findNewKernel } from './reboot-reasons.ts';
 
-export type KernelTrialForecast =
-  | { readonly kind: 'trial'; readonly trial: KernelTrial }
+export type KernelTrialBootPrediction =
+  | { readonly kind: 'trial'; readonly trial: KernelTrialBoot }
   /**
    * A new kernel will boot, but without a one-time trial boot. `pinned` is true if the administrator has pinned a kernel. `lacks` names the
    * missing package that would make a trial boot possible.
@@ -17,11 +17,11 @@ export type KernelTrialForecast =
  * @param set The packages that will be installed before the reboot. The set is empty after the upgrade.
  * @returns `undefined` if no new kernel will boot or the boot loader was not queried.
  */
-export function forecastKernelTrial(facts: HostFacts, set: PackageSet): KernelTrialForecast | undefined {
+export function predictKernelTrialBoot(facts: HostFacts, set: PackageSet): KernelTrialBootPrediction | undefined {
   const { kernel, bootOnce } = facts;
   const next = findNewKernel(facts, set);
   if (next === undefined || bootOnce === undefined || !kernel.known) return undefined;
-  const noTrial = (why: string, pinned = false): KernelTrialForecast => ({ kind: 'no-trial', kernel: next, why, pinned });
+  const noTrial = (why: string, pinned = false): KernelTrialBootPrediction => ({ kind: 'no-trial', kernel: next, why, pinned });
   const { running, installed, pinned } = kernel.value;
   if (pinned) return noTrial('it is pinned', true);
   if (!bootOnce.known) return noTrial(bootOnce.why);

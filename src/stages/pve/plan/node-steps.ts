@@ -1,20 +1,26 @@
 /** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
-import type { KernelTrial, HostFacts } from '../../../model/cluster/node.ts';
+import type { KernelTrialBoot, HostFacts } from '../../../model/cluster/node.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listFastRebootRefusals, fastRebootLabels, buildNodeStepId, type NodeHealthBaseline, type Step } from '../../../model/plan/step.ts';
+import {
+  listFastRebootRejectionReasons,
+  fastRebootLabels,
+  buildNodeStepId,
+  type NodeHealthBaseline,
+  type Step,
+} from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { chooseRebootMethod } from './reboot-method.ts';
-import { forecastKernelTrial } from './kernel-trial.ts';
+import { predictKernelTrialBoot } from './kernel-trial.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
 import {
   getHostFacts,
-  buildNodeBaseline,
+  buildNodeHealthBaseline,
   listGuestsToEvacuate,
   isHaInUse,
   listNodeOsds,
@@ -26,7 +32,7 @@ import {
  *
  * @param rebootReasons Why the node is expected to need a reboot. The first reason is shown as the reason for the drain.
  */
-export function planStepsThroughUpgrade(
+export function planStepsUpToAndIncludingUpgrade(
   name: string,
   cluster: ClusterState,
   config: Config,
@@ -67,7 +73,7 @@ export function planStepsAfterUpgrade(
   pendingPackages: PackageSet = emptyPackageSet,
 ): readonly Step[] {
   const reboots = rebootReasons.length > 0;
-  const before = baseline ?? buildNodeBaseline(name, cluster);
+  const before = baseline ?? buildNodeHealthBaseline(name, cluster);
   const steps: Step[] = [];
   if (reboots) {
     const why = rebootReasons.join('; ');
@@ -103,7 +109,9 @@ export function planStepsAfterUpgrade(
       id: buildNodeStepId(name, 'reboot'),
       kind: 'reboot',
       node: name,
-      why: [why, ...(method.by === undefined ? listFastRebootRefusals(method) : [`as a ${fastRebootLabels[method.by]}`])].join('; '),
+      why: [why, ...(method.by === undefined ? listFastRebootRejectionReasons(method) : [`as a ${fastRebootLabels[method.by]}`])].join(
+        '; ',
+      ),
       ...method,
       ...(facts.kernel.known ? { expectedKernel: facts.kernel.value.expected } : {}),
       ...(trial === undefined ? {} : { trial }),
@@ -130,8 +138,8 @@ export function planStepsAfterUpgrade(
   return [...steps, ...planCleanUp(name, before, cluster, config)];
 }
 
-function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: Config): KernelTrial | undefined {
-  const forecast = setting === 'boot' ? undefined : forecastKernelTrial(facts, pendingPackages);
+function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: Config): KernelTrialBoot | undefined {
+  const forecast = setting === 'boot' ? undefined : predictKernelTrialBoot(facts, pendingPackages);
   return forecast?.kind === 'trial' ? forecast.trial : undefined;
 }
 
@@ -197,7 +205,7 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
   if (remaining.length > 0) return 'guests are running on it again';
-  if (!isShutdownPending && listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
+  if (!isShutdownPending && listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests are using storage on this node again';
   const { uptimeS, services } = getHostFacts(cluster, name);
   const starts = !uptimeS.known || !services.known || isAutostartingGuests(uptimeS.value, services.value);

@@ -2,7 +2,7 @@
  * Builds the plan for the Proxmox VE nodes: which nodes are patched, in which order, and with which steps. The order is final. Migration
  * targets are chosen during the drain, and the reboot is decided again after the upgrade.
  */
-import { compareNames } from '../../../model/text/compare-names.ts';
+import { compareNamesIgnoringCase } from '../../../model/text/compare-names.ts';
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { formatHoldSummary } from '../../../model/cluster/hold.ts';
@@ -26,7 +26,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
 import { getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
-import { planStepsAfterUpgrade, planStepsThroughUpgrade } from './node-steps.ts';
+import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from './node-steps.ts';
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
 
@@ -92,7 +92,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
     };
   const drained = needsDrain(set, reboots, cluster, config);
   const planned = [
-    ...planStepsThroughUpgrade(name, cluster, config, set, drained, reboots ? rebootReasons : []),
+    ...planStepsUpToAndIncludingUpgrade(name, cluster, config, set, drained, reboots ? rebootReasons : []),
     ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
   ];
   const steps = scheduleGuestShutdown(planned, name, set, cluster, config);
@@ -149,7 +149,7 @@ function sortNodePlans(tracks: readonly NodePlan[], ownNode: string): readonly N
     track.guests.reduce((sum, guest) => sum + (evacuationNeedsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);
   const localNodeLast = (track: NodePlan) => (track.node === ownNode ? 1 : 0);
   return [...tracks].sort(
-    (a, b) => localNodeLast(a) - localNodeLast(b) || sumMigratedBytes(a) - sumMigratedBytes(b) || compareNames(a.node, b.node),
+    (a, b) => localNodeLast(a) - localNodeLast(b) || sumMigratedBytes(a) - sumMigratedBytes(b) || compareNamesIgnoringCase(a.node, b.node),
   );
 }
 

@@ -13,7 +13,7 @@ import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
  *
  * @returns The reason why the first unknown fact could not be read, or `undefined` if all facts are known.
  */
-export function findUnreadableRebootFact(name: string, cluster: ClusterState): string | undefined {
+export function findMissingDataForRebootDecision(name: string, cluster: ClusterState): string | undefined {
   const { membership } = cluster;
   if (membership.kind === 'cluster' && membership.unheard !== undefined) return membership.unheard;
   const { host } = getNodeOrThrow(cluster, name);

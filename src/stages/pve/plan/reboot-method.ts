@@ -8,7 +8,7 @@ import { knownValue, mapQueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { RebootStep } from '../../../model/plan/step.ts';
 import { getHostFacts, listNodeOsds, getConfiguredRebootMethod } from '../discovery/node-selectors.ts';
-import { getQuickBootHistoryPath } from '../discovery/quick-boot-history.ts';
+import { getKexecBootHistoryPath } from '../discovery/quick-boot-history.ts';
 import { isUpdateActiveWithoutReboot } from '../clients/boot/needrestart.ts';
 import { predictRebootReasons, findNewKernel } from './reboot-reasons.ts';
 
@@ -66,7 +66,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   if (!hasKexec.value) return `kexec-tools is not installed (on ${name}: apt install kexec-tools)`;
   if (quickBoots === 'not yet') return 'quick boots are only used after the node has completed one normal reboot successfully';
   if (quickBoots === 'lost')
-    return `the node was not healthy after its last quick boot (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
+    return `the node was not healthy after its last quick boot (to try again: rm /var/lib/proxroll/${getKexecBootHistoryPath(name)})`;
   for (const result of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
     if (result?.known === false) return result.why;
   if (isLockedDown.known && isLockedDown.value) return 'Secure Boot does not allow kexec';

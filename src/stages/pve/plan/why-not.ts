@@ -12,7 +12,7 @@ import { solvePlacement } from '../placement/solver/solve.ts';
 import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 
-export interface NotPatchedOrMovedReason {
+export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
   readonly subject: string;
   readonly why: string;
@@ -32,11 +32,11 @@ export interface PlanWithFindings {
  * @param target A node name, VMID or guest name, or `undefined` for all of them.
  * @returns `undefined` if there is no such node or guest.
  */
-export function explainWhyNotPatchedOrMoved(
+export function explainSkippedNodesAndGuests(
   target: string | undefined,
   checked: PlanWithFindings,
   config: Config,
-): readonly NotPatchedOrMovedReason[] | undefined {
+): readonly SkippedNodeOrGuestExplanation[] | undefined {
   const { snapshot: cluster } = checked;
   if (target === undefined)
     return [
@@ -49,7 +49,7 @@ export function explainWhyNotPatchedOrMoved(
   return guest === undefined ? undefined : explainGuest(guest, checked, config);
 }
 
-function explainNode(node: string, checked: PlanWithFindings, config: Config): readonly NotPatchedOrMovedReason[] {
+function explainNode(node: string, checked: PlanWithFindings, config: Config): readonly SkippedNodeOrGuestExplanation[] {
   const { snapshot: cluster, findings, plan } = checked;
   const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
@@ -59,7 +59,7 @@ function explainNode(node: string, checked: PlanWithFindings, config: Config): r
   ];
 }
 
-function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Config): readonly NotPatchedOrMovedReason[] {
+function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Config): readonly SkippedNodeOrGuestExplanation[] {
   const { findings, plan } = checked;
   const title = formatGuestTitle(guest);
   const guestBlockers = findings
@@ -81,7 +81,7 @@ function explainWhyGuestStays(
   hasTurn: boolean,
   { snapshot: cluster, plan }: PlanWithFindings,
   config: Config,
-): readonly NotPatchedOrMovedReason[] {
+): readonly SkippedNodeOrGuestExplanation[] {
   if (!needsEvacuation(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
   if (!hasTurn) {
     const left = plan.left.find(({ subject }) => subject === guest.node);
@@ -99,7 +99,7 @@ function explainWhyGuestStays(
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
   return cluster.nodes
     .filter((node) => node.name !== guest.node)
-    .flatMap((node): readonly NotPatchedOrMovedReason[] => {
+    .flatMap((node): readonly SkippedNodeOrGuestExplanation[] => {
       const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
       return targetObstacles.length === 0
         ? []
@@ -107,13 +107,13 @@ function explainWhyGuestStays(
     });
 }
 
-function explainFinding(finding: Finding, { plan, snapshot: cluster }: PlanWithFindings, config: Config): NotPatchedOrMovedReason {
+function explainFinding(finding: Finding, { plan, snapshot: cluster }: PlanWithFindings, config: Config): SkippedNodeOrGuestExplanation {
   const fixes = finding.check === 'memory' ? suggestMemoryFixes(plan, cluster, config) : [];
   const seen = finding.seen === '' ? '' : ` (${finding.seen})`;
   return { subject: finding.subject, why: `${finding.what}${seen}`, lift: fixes.length === 0 ? finding.next : fixes.join(', or ') };
 }
 
-function explainSkippedNodes({ left }: Plan): readonly NotPatchedOrMovedReason[] {
+function explainSkippedNodes({ left }: Plan): readonly SkippedNodeOrGuestExplanation[] {
   return left.map(({ subject, why, lift = '' }) => ({ subject, why, lift }));
 }
 

@@ -10,13 +10,19 @@ import { runPreflightChecks } from '../checks/preflight.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
 import { prefetchDrainPreconditions } from '../steps/drain-prefetch.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
-import { runNodeTurn } from './node-turn.ts';
+import { patchSingleNode } from './node-turn.ts';
 import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
-import { toPauseReason, getPauseTraits, PauseError } from '../../../model/run/pause.ts';
+import { toPauseReason, getPauseCodeProperties, PauseError } from '../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
-import { planBalancerOffSteps, planBalancerOnSteps, planPackageDownloadSteps, planAptRefreshSteps, runParallelStepWave } from './waves.ts';
+import {
+  planSuspendLoadBalancerSteps,
+  planResumeLoadBalancerSteps,
+  planPackageDownloadSteps,
+  planAptRefreshSteps,
+  runParallelStepGroup,
+} from './waves.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -31,7 +37,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
   const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
   const steps = () => (approved === undefined || replan ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
-  await runParallelStepWave('refresh', steps, context, replan);
+  await runParallelStepGroup('refresh', steps, context, replan);
   if (plan !== undefined) return context.getClusterState();
   // A run started by the systemd timer waits longer for the checks to pass, because a backup job may have started in the same minute.
   const longTimeoutMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
@@ -49,17 +55,17 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   const nodePlans = context.state().plan?.tracks ?? [];
   if (nodePlans.length === 0) return;
   // Load balancers are started again whenever the run pauses, so a resumed run has to stop them again.
-  await runParallelStepWave('balancer-off', () => planBalancerOffSteps(context.getClusterState(), config), context, wasPaused);
+  await runParallelStepGroup('balancer-off', () => planSuspendLoadBalancerSteps(context.getClusterState(), config), context, wasPaused);
   const [first] = nodePlans;
   const isNew = !context.state().waves.some(({ wave }) => wave === 'fetch');
   const prefetch = isNew && first !== undefined ? prefetchDrainPreconditions(first.node, context) : Promise.resolve();
   const needsNewPackages = wasPaused && shouldReplanWithNewPackages(context.state());
   const fetched = needsNewPackages ? replanRemainingNodes(await context.refreshClusterState(), context) : nodePlans;
-  await runParallelStepWave('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
+  await runParallelStepGroup('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
   for (const nodePlan of nodePlans) {
     await pauseBeforeNodeIfRequested(nodePlan.node, context);
     try {
-      await runNodeTurn(nodePlan.node, context, wasPaused);
+      await patchSingleNode(nodePlan.node, context, wasPaused);
     } catch (error) {
       if (!(await tryAbandonNode(error, nodePlan.node, context))) throw error;
     }
@@ -67,11 +73,11 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await waitForNodesOnline(context);
   await revertRemainingChanges(context);
   await waitForNodesOnline(context);
-  const balancersOn = () => planBalancerOnSteps(context.state().loans);
-  await runParallelStepWave('balancer-on', balancersOn, context);
+  const balancersOn = () => planResumeLoadBalancerSteps(context.state().loans);
+  await runParallelStepGroup('balancer-on', balancersOn, context);
   // The steps that start the load balancers are always planned again. If the run paused during those steps, resuming has stopped the
   // balancers once more, and the completed steps would not start them.
-  if (balancersOn().length > 0) await runParallelStepWave('balancer-on', balancersOn, context, true);
+  if (balancersOn().length > 0) await runParallelStepGroup('balancer-on', balancersOn, context, true);
 }
 
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
@@ -101,7 +107,7 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
  */
 async function tryAbandonNode(error: unknown, node: string, context: RunContext): Promise<boolean> {
   // Only an error that means the node cannot be drained lets the run continue without it. Any other error may affect the next node too.
-  if (!(error instanceof PauseError) || getPauseTraits(error.code).stuck !== true) return false;
+  if (!(error instanceof PauseError) || getPauseCodeProperties(error.code).stuck !== true) return false;
   const { nodesDone, steps } = context.state();
   const before = nodesDone.filter((done) => done.givenUp).length;
   const hasUpgradeStarted = [...steps.values()].some(

@@ -6,7 +6,12 @@ import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Step, StepKind } from '../../../model/plan/step.ts';
 import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
-import { hasGuestsLeftToShutDown, skipShutdownInDrains, repeatGuestShutdown, findEarlyShutdownReason } from '../plan/guest-shutdown.ts';
+import {
+  hasGuestsLeftToShutDown,
+  excludeShutdownGuestsFromDrains,
+  addGuestShutdownStepOnResume,
+  findEarlyShutdownReason,
+} from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
@@ -57,7 +62,7 @@ function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedSte
     sparesNewlyStartedGuests(findStepOfKind(wave, 'upgrade'), context);
   const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, loans, isSpared);
   const last = findStepOfKind(wave, 'stop-guests');
-  const steps = isSpared ? skipShutdownInDrains(again) : last === undefined ? again : repeatGuestShutdown(again, last);
+  const steps = isSpared ? excludeShutdownGuestsFromDrains(again) : last === undefined ? again : addGuestShutdownStepOnResume(again, last);
   return steps.filter(({ id }) => known.get(id)?.status !== 'waiting');
 }
 

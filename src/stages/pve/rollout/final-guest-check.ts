@@ -3,7 +3,7 @@ import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../cli
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
 import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { DisplacedGuest, PostRunGuestCheck } from '../../../model/guests/final-guest-state.ts';
+import type { GuestInUnexpectedState, PostRunGuestCheck } from '../../../model/guests/final-guest-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
@@ -61,7 +61,7 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);
     const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
-      elsewhere: listGuestsNotAsPlanned(context.state(), guests, stopped, context.runtime.config.return_guests),
+      elsewhere: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests),
       oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
       ),
@@ -164,13 +164,13 @@ type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
  *
  * @param returnGuests Whether guests were supposed to return to their home nodes.
  */
-export function listGuestsNotAsPlanned(
+export function listMisplacedOrStoppedGuests(
   state: GuestHistory,
   guests: readonly GuestFacts[],
   stopped: ReadonlySet<number>,
   returnGuests: boolean,
-): readonly DisplacedGuest[] {
-  const found: DisplacedGuest[] = [];
+): readonly GuestInUnexpectedState[] {
+  const found: GuestInUnexpectedState[] = [];
   for (const [vmid, { title, planned }] of getPlannedLocations(state, returnGuests)) {
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {

@@ -1,5 +1,5 @@
 /** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
-import { isUpToDate } from '../../../model/plan/plan.ts';
+import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -13,8 +13,8 @@ import {
 } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
-import { buildNodeBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
-import { planStepsAfterUpgrade, planStepsThroughUpgrade } from '../plan/node-steps.ts';
+import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
+import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 import { decideReboot } from '../plan/reboot-decision.ts';
@@ -22,7 +22,7 @@ import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import {
   freshClusterStateMaxAgeMs,
-  mustCheckBeforePreparingReboot,
+  mustWaitBeforePreparingReboot,
   mayBeMissingQuorumVotes,
   waitForNodeFacts,
   waitForNodeChecksToPass,
@@ -30,9 +30,9 @@ import {
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade } from './drain-again.ts';
 import { listRestartedGuests } from './restarted-guests.ts';
-import { waitForRestartedGuestsOrPause, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assertTimeForNodeTurn, getMaxWaitBeforeRebootMs } from './time-budget.ts';
+import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
@@ -43,7 +43,7 @@ import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
  * unless its upgrade has already started.
  * @throws PauseError
  */
-export async function runNodeTurn(node: string, context: RunContext, afterPause: boolean): Promise<void> {
+export async function patchSingleNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   if (context.state().nodesDone.some((done) => done.node === node)) return;
   let before = findWave(context, `before:${node}`);
   if (before === undefined || (afterPause && !hasUpgradeStarted(before, context))) {
@@ -70,7 +70,7 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
   // problems.
-  if (goesDown && mustCheckBeforePreparingReboot(node, context))
+  if (goesDown && mustWaitBeforePreparingReboot(node, context))
     await waitForNodeChecksToPass(
       node,
       context,
@@ -114,10 +114,10 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
 
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
-  await assertTimeForNodeTurn(node, context);
+  await assertEnoughTimeToPatchNode(node, context);
   const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
-  await assertTimeForNodeTurn(node, context);
+  await assertEnoughTimeToPatchNode(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
   const planned = skipReason === undefined ? buildNodePlan(node, cluster, config) : { kind: 'left' as const, reason: skipReason };
   if (planned.kind === 'left') {
@@ -127,7 +127,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
       packages: 0,
       rebooted: false,
       left: [planned.reason.why],
-      ...(isUpToDate(planned.reason) ? { upToDate: true } : {}),
+      ...(isSkippedAsUpToDate(planned.reason) ? { upToDate: true } : {}),
     });
     return 'nothing-to-do';
   }
@@ -135,15 +135,15 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   await assertPackagesAsPlanned(node, nodePlan.set, context);
   const osds = listNodeOsds(cluster, node);
   if (nodePlan.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
-  const first = planStepsThroughUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
+  const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
   const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config);
   await probeBeforeDrain(node, steps, cluster, context);
-  return recordWave({ wave: `before:${node}`, steps, before: buildNodeBaseline(node, cluster) }, context);
+  return recordWave({ wave: `before:${node}`, steps, before: buildNodeHealthBaseline(node, cluster) }, context);
 }
 
 /** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
 function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeHealthBaseline): NodeHealthBaseline {
-  const { kernelErrors } = buildNodeBaseline(node, cluster);
+  const { kernelErrors } = buildNodeHealthBaseline(node, cluster);
   if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
   return { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
 }
@@ -175,7 +175,7 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
 
 async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
   if (!steps.some(({ kind }) => kind === 'drain')) return;
-  await recordGuestBaselines(node, listRestartedGuests(node, cluster, context.state().plan, context.runtime.config), context);
+  await recordGuestHealthBaselines(node, listRestartedGuests(node, cluster, context.state().plan, context.runtime.config), context);
 }
 
 async function recordWave(planned: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {

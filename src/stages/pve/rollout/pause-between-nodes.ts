@@ -7,8 +7,8 @@ import { pluralize } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseBetweenTurnsIfRequested } from '../../../engine/lifecycle/control-requests.ts';
-import type { FinishedMachineTurn, RunState } from '../../../engine/journal/run-state.ts';
+import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
+import type { MachinePatchOutcome, RunState } from '../../../engine/journal/run-state.ts';
 
 /**
  * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.
@@ -19,8 +19,8 @@ import type { FinishedMachineTurn, RunState } from '../../../engine/journal/run-
 export async function pauseBeforeNodeIfRequested(node: string, context: RunContext): Promise<void> {
   const state = context.state();
   if (state.nodesDone.some((done) => done.node === node) || hasTurnStarted(node, state)) return;
-  await pauseBetweenTurnsIfRequested(node, context);
-  const first = findFirstNodeAwaitingReview(state, context.runtime.config.after_first_node);
+  await pauseBetweenMachinesIfRequested(node, context);
+  const first = findCanaryNodeAwaitingReview(state, context.runtime.config.after_first_node);
   if (first === undefined) return;
   const kernel = getKernelAfterReboot(first.node, state);
   throw new PauseError('first-node.done', {
@@ -38,7 +38,7 @@ function hasTurnStarted(node: string, { waves }: RunState): boolean {
  * Returns the first patched node if the `after_first_node` setting requires the administrator to review it before the run continues. The
  * review counts as done if the run has paused for any reason since that node was patched.
  */
-export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedMachineTurn | undefined {
+export function findCanaryNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): MachinePatchOutcome | undefined {
   if (wanted === 'go-on') return undefined;
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
     return stage === undefined && givenUp !== true && (packages > 0 || rebooted);

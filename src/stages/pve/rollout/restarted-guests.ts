@@ -2,7 +2,7 @@
  * Finds the guests that are restarted while a node is patched. The run waits for them to recover before it continues with the next node.
  */
 import type { Config } from '../../../config/schema.ts';
-import { listRemoteStorageConsumersToStop } from '../../../gates/storage-outage.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -20,6 +20,6 @@ export function listRestartedGuests(node: string, cluster: ClusterState, plan: P
   );
   return [
     ...affected.filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)),
-    ...listRemoteStorageConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
+    ...listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config),
   ];
 }

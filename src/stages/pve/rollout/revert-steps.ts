@@ -1,7 +1,7 @@
 /** Plans the steps that revert the run's temporary changes when the normal steps do not, for example when a run pauses or is cancelled. */
 import { isChangeForNonNodeMachine, type TemporaryGuestChange, type TemporaryChange } from '../../../model/run/temporary-change.ts';
-import { getPauseTraits, type PauseCode } from '../../../model/run/pause.ts';
-import { isMachineStep, getShortStepKind, type Step, type StepKind } from '../../../model/plan/step.ts';
+import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
+import { isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 
 /**
@@ -113,7 +113,7 @@ function listStableNodes(state: RunState): ReadonlySet<string> {
 /** Returns whether the final safety checks or the node itself refused the reboot. */
 function wasRebootRefused({ id, kind }: Step, { paused }: RunState): boolean {
   if (kind !== 'reboot' || paused?.step !== id) return false;
-  return paused.code === 'reboot.refused' || getPauseTraits(paused.code).gate === true;
+  return paused.code === 'reboot.refused' || getPauseCodeProperties(paused.code).gate === true;
 }
 
 /** Returns the machine that has to be back before the guest can start again. */
@@ -145,7 +145,9 @@ const mutatingNodeStepKinds: readonly StepKind[] = ['upgrade', 'protect', 'reboo
 const mutatingStageStepPattern = /(^|-)(upgrade|restart)$/;
 
 function changesMachine(step: Step): boolean {
-  return isMachineStep(step) ? mutatingStageStepPattern.test(getShortStepKind(step.kind)) : mutatingNodeStepKinds.includes(step.kind);
+  return isMachineStep(step)
+    ? mutatingStageStepPattern.test(getStepKindWithoutStage(step.kind))
+    : mutatingNodeStepKinds.includes(step.kind);
 }
 
 /**

@@ -2,15 +2,15 @@
 import { formatBytes } from '../../../model/text/format.ts';
 import {
   getEvacuatedMemoryBytes,
-  getTimedStepKind,
+  getStepDurationCategory,
   buildStepDurationStats,
-  type TimedStepKind,
+  type StepDurationCategory,
 } from '../../../report/estimates/step-durations.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assertEnoughTimeForTurn, getConfiguredWindowStatus, type TurnTimeEstimate } from '../../../engine/safety/time-left.ts';
+import { assertEnoughTimeToPatchMachine, getConfiguredWindowStatus, type PatchDurationEstimate } from '../../../engine/safety/time-left.ts';
 
 /** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
@@ -20,10 +20,10 @@ const defaultTurnDurationMs = 30 * 60_000;
  *
  * @throws PauseError with the code `window.closed` or `run.deadline` if patching would not finish in time.
  */
-export async function assertTimeForNodeTurn(node: string, context: RunContext): Promise<void> {
-  assertEnoughTimeForTurn(
+export async function assertEnoughTimeToPatchNode(node: string, context: RunContext): Promise<void> {
+  assertEnoughTimeToPatchMachine(
     node,
-    estimateNodeTurnDurations(context.state(), node, await readEarlierRuns(context.runtime.ports.store, context.state().run)),
+    estimateNodePatchPhaseDurations(context.state(), node, await readEarlierRuns(context.runtime.ports.store, context.state().run)),
     context,
   );
 }
@@ -38,7 +38,7 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'always') return maxWaitMs;
   if (window.kind === 'closed') return 0;
-  const turnMs = estimateNodeTurnDurations(
+  const turnMs = estimateNodePatchPhaseDurations(
     context.state(),
     node,
     await readEarlierRuns(context.runtime.ports.store, context.state().run),
@@ -52,15 +52,19 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
  *
  * @param earlier The earlier runs, in any order.
  */
-export function estimateNodeTurnDurations(state: RunState, node: string, earlier: readonly RunState[]): readonly TurnTimeEstimate[] {
+export function estimateNodePatchPhaseDurations(
+  state: RunState,
+  node: string,
+  earlier: readonly RunState[],
+): readonly PatchDurationEstimate[] {
   const usual = buildStepDurationStats([...earlier, state]);
-  const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getTimedStepKind) ?? [];
+  const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getStepDurationCategory) ?? [];
   if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
   const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
-  const sum = (kinds: readonly TimedStepKind[]) =>
+  const sum = (kinds: readonly StepDurationCategory[]) =>
     kinds.reduce((ms, kind) => ms + (usual.estimate(node, kind, bytes)?.p95 ?? (bytes / slowBytesPerS) * 1000), 0);
-  const of = (...kinds: readonly TimedStepKind[]) => steps.filter((kind) => kinds.includes(kind));
-  const parts: readonly TurnTimeEstimate[] = [
+  const of = (...kinds: readonly StepDurationCategory[]) => steps.filter((kind) => kinds.includes(kind));
+  const parts: readonly PatchDurationEstimate[] = [
     { what: 'apt', ms: sum(of('upgrade')) },
     { what: `moving ${formatBytes(bytes)} of guests`, ms: bytes === 0 ? 0 : sum(of('drain', 'return')) },
     { what: 'boot', ms: sum(of('reboot', 'soft', 'quick', 'rejoin')) },
@@ -69,7 +73,7 @@ export function estimateNodeTurnDurations(state: RunState, node: string, earlier
   return parts.filter(({ ms }) => ms > 0);
 }
 
-const itemisedStepKinds: readonly TimedStepKind[] = ['upgrade', 'drain', 'return', 'reboot', 'soft', 'quick', 'rejoin'];
+const itemisedStepKinds: readonly StepDurationCategory[] = ['upgrade', 'drain', 'return', 'reboot', 'soft', 'quick', 'rejoin'];
 
 /**
  * The migration speed that is assumed until a real migration has been measured. It corresponds to a gigabit link shared with other traffic.

@@ -19,7 +19,7 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
  *
  * @param replan Whether to plan the steps again even if the journal contains them.
  */
-export async function runParallelStepWave(
+export async function runParallelStepGroup(
   name: RunWideStepGroupId,
   plan: () => readonly Step[],
   context: RunContext,
@@ -65,7 +65,7 @@ export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly 
     }));
 }
 
-export function planBalancerOffSteps(cluster: ClusterState, config: Config): readonly Step[] {
+export function planSuspendLoadBalancerSteps(cluster: ClusterState, config: Config): readonly Step[] {
   const proxlb = cluster.nodes.filter((node) => node.host.answered && node.host.facts.proxlb.known && node.host.facts.proxlb.value);
   const managed = cluster.ha.known && cluster.ha.value.kind === 'used' && isHaRebalanceEnabled(cluster.crs);
   return [
@@ -91,7 +91,7 @@ function buildHaRebalanceOffStep(node: string): Step {
   };
 }
 
-export function planBalancerOnSteps(loans: readonly TemporaryChange[]): readonly Step[] {
+export function planResumeLoadBalancerSteps(loans: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
   return loans.flatMap((change): readonly Step[] => {
     if (change.kind === 'proxlb') return [{ id: buildNodeStepId(change.node, 'balancer-on'), kind: 'balancer-on', node: change.node, why }];

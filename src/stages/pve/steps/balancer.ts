@@ -4,11 +4,11 @@ import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-con
 import { isProxlbActiveQuery, startProxlb, stopProxlb } from '../clients/proxlb.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
-import type { BalancerOffStep, BalancerOnStep } from '../../../model/plan/step.ts';
+import type { DisableBalancerStep, EnableBalancerStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 
-export const balancerOffHandler: StepHandler<BalancerOffStep> = {
+export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return stopRebalancing(node, context);
     await context.record({ type: 'loan.taken', loan: { kind: 'proxlb', node } });
@@ -36,7 +36,7 @@ export const balancerOffHandler: StepHandler<BalancerOffStep> = {
   }),
 };
 
-export const balancerOnHandler: StepHandler<BalancerOnStep> = {
+export const resumeLoadBalancerHandler: StepHandler<EnableBalancerStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
     if (balancer !== 'ha-manager') return startProxlb(getHostShell(context, node));
     const change = findRebalanceChange(context);

@@ -4,7 +4,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { listNooutTargets, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { UnsetNooutStep, SetNooutStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { cephDaemonsQuery } from '../clients/ceph/daemons.ts';
 import { osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
@@ -44,7 +44,7 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
     return isSet ? { yes: true } : { yes: false, seen: `noout is not set for ${node}` };
   },
   pollMs: 2000,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'protect.failed',
     (node) => `could not set Ceph's noout flag for ${node}`,
     'check ceph -s, then: proxroll resume',

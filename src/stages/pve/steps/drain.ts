@@ -7,14 +7,14 @@ import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { createRequestedPause, CancelRequestedError, type ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
+import { createUserRequestedPauseError, CancelRequestedError, type ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
   hasGuestWithoutActiveMove,
   createGuestMoverState,
-  canOperateOnGuest,
+  isGuestUnlockedAndRetryDue,
   moveGuests,
   guestMoverPollIntervalMs,
   getMigrationResultsByStep,
@@ -33,12 +33,12 @@ import {
   tryEvacuateGuest,
 } from '../migration/drain-dispatch.ts';
 import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure } from '../migration/drain-results.ts';
-import { followStorageServerShutdown } from '../migration/storage-server-shutdown.ts';
+import { pollStorageGuestShutdown } from '../migration/storage-server-shutdown.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
-import { prefetchMigrationPreconditions, takeMigrationPreconditionCache } from '../migration/precondition-cache.ts';
+import { prefetchMigrationPreconditions, consumePrefetchedPreconditions } from '../migration/precondition-cache.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { getActiveGuestMoves } from '../migration/guest-operation.ts';
 import {
@@ -53,12 +53,12 @@ import {
 } from '../migration/ha-drain.ts';
 import { causedGuestDowntime } from '../migration/offline-move-phases.ts';
 import {
-  listGuestsStoppingWithNode,
+  listGuestsStoppedByNodeReboot,
   listGuestsStoppedMidMove,
   listGuestsBlockingDrain,
-  recordGuestsStoppingWithNode,
+  recordGuestsStoppedByNodeReboot,
   formatRemainingGuests,
-  mayEvacuateGuestYet,
+  isGuestReadyToEvacuate,
 } from '../migration/remaining-guests.ts';
 import { type DrainStepState, describeStuckHaGuests, assertMaintenanceInTime, isShuttingDown, checkForStall } from './drain-watchdog.ts';
 import { listNextGuestsToMove, limitToPrefetchBatch } from './drain-prefetch.ts';
@@ -75,7 +75,7 @@ export const drainHandler: StepHandler<DrainStep> = {
       ...createGuestMoverState(step, context),
 
       stall: { vmids: '', checkedAtMs: context.runtime.ports.clock.elapsed(), hasWarned: false },
-      preconditions: takeMigrationPreconditionCache(step.node, context),
+      preconditions: consumePrefetchedPreconditions(step.node, context),
 
       hasWarnedOfPause: false,
       next: undefined,
@@ -108,7 +108,7 @@ export const drainHandler: StepHandler<DrainStep> = {
     const remaining = pendingMaintenance === undefined ? await listGuestsBlockingDrain(step, observed, context) : [];
     const seen =
       pendingMaintenance ??
-      (listGuestsStoppingWithNode(node, observed, context).length > 0 ? 'a guest will stop when its node reboots' : undefined) ??
+      (listGuestsStoppedByNodeReboot(node, observed, context).length > 0 ? 'a guest will stop when its node reboots' : undefined) ??
       ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
       (remaining.length > 0 || getActiveGuestMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
       describeActiveHaMoves(node, observed) ??
@@ -117,7 +117,7 @@ export const drainHandler: StepHandler<DrainStep> = {
     return seen === undefined ? { yes: true, ...getHaGuestLocations(node, guests, context) } : { yes: false, seen, again: true };
   },
   pollMs: guestMoverPollIntervalMs,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'drain.deadline',
     (node) => `timed out while moving guests off ${node}`,
     (node, retry) => `migrate the remaining guests off ${node} manually, then: ${retry}`,
@@ -165,7 +165,7 @@ async function dispatchDrainMoves(
   const stopped = await listGuestsStoppedMidMove(guests, context);
   for (const guest of remaining) assertGuestStartedOnTarget(guest, drain);
   checkPendingShutdowns(remaining, drain);
-  await recordGuestsStoppingWithNode(node, observed, context);
+  await recordGuestsStoppedByNodeReboot(node, observed, context);
   if (
     remaining.length === 0 &&
     activeMoves.length === 0 &&
@@ -207,7 +207,7 @@ async function dispatchDrainMoves(
   // Locked guests are skipped, because another task is using them. They are moved once the lock is released, unless the drain times out
   // first.
   const waiting = nonHaGuests.filter(
-    (guest) => canOperateOnGuest(guest, drain) && !isShuttingDown(guest, drain) && !busyVmids.has(guest.vmid),
+    (guest) => isGuestUnlockedAndRetryDue(guest, drain) && !isShuttingDown(guest, drain) && !busyVmids.has(guest.vmid),
   );
   // Guests that are already stopped for an offline move are handled first and ignore the concurrency limit, to keep their downtime short.
   for (const { guest, phase } of stopped) await continueOfflineMove(guest, phase, cluster, drain);
@@ -217,7 +217,9 @@ async function dispatchDrainMoves(
   for (const { guest, to } of capacityMoves)
     if (freeSlots > 0 && (await tryStartMoveToFreeCapacity(guest, to, cluster, drain))) freeSlots--;
   const waitsForCapacity = capacityMoves.length > 0 || activeMoves.some((move) => move.from !== node && move.to !== node);
-  const ready = waitsForCapacity ? [] : waiting.filter((guest) => mayEvacuateGuestYet(guest, remaining, cluster, context.runtime.config));
+  const ready = waitsForCapacity
+    ? []
+    : waiting.filter((guest) => isGuestReadyToEvacuate(guest, remaining, cluster, context.runtime.config));
   for (const guest of sortGuestsByMemoryDescending(ready))
     if (freeSlots > 0 && (await tryEvacuateGuest(guest, waiting, cluster, drain))) freeSlots--;
   drain.next = limitToPrefetchBatch([...capacityMoves.map(({ guest }) => guest), ...sortGuestsByMemoryDescending(waiting)], context);
@@ -262,7 +264,7 @@ async function finishMovesAndPause(
     await warnAboutPendingPause(titles, drain);
     return { done: false, seen: `${why}; waiting for ${titles}`, progress: ['moves'] };
   }
-  const server = await followStorageServerShutdown(context);
+  const server = await pollStorageGuestShutdown(context);
   if (server !== undefined)
     return { done: false, seen: `${why}; waiting for ${server}, which serves storage, to shut down`, progress: ['storage-server'] };
   if (request === 'stop') throw new CancelRequestedError(`asked to stop in ${step.id}`);
@@ -280,7 +282,7 @@ async function finishMovesAndPause(
   }
   if (drain.pause !== undefined) throw drain.pause;
   const haActivity = await describeHaActivity(step.node, context);
-  throw createRequestedPause(
+  throw createUserRequestedPauseError(
     `paused while evacuating ${step.node}${haActivity === undefined ? ', with no migration in progress' : `; ${haActivity}`}`,
   );
 }

@@ -2,16 +2,16 @@
  * Turns a node's HA maintenance mode on and off. `ha-manager` only queues the request, so the result has to be read from the status of the
  * HA manager and of the node's local resource manager (LRM).
  */
-import { requestHaState, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
+import { requestHaServiceStateChange, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
 import { formatGuestTitle, needsEvacuation, getHaServiceId } from '../../../model/guests/guest.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
-import { type MaintenanceOffStep, type MaintenanceOnStep } from '../../../model/plan/step.ts';
+import { type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { observeHa } from '../discovery/observe-guests.ts';
+import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
@@ -22,7 +22,7 @@ interface BeforeMaintenance {
   readonly services: readonly string[];
 }
 
-export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMaintenance> = {
+export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, BeforeMaintenance> = {
   // The node's HA services are saved in the journal, because the HA manager forgets a service's original node if the service fails to start
   // or is removed from HA.
   remember: ({ node }, context) => {
@@ -55,14 +55,14 @@ export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMainte
     };
   },
   pollMs: 500,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'maintenance.deadline',
     (node) => `the HA manager has not put ${node} into maintenance`,
     'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
   ),
 };
 
-export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
+export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   run: ({ node }, _remembered, context) => sendMaintenanceRequest(node, 'disable', context),
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for
   // that.
@@ -78,7 +78,7 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
     return { yes: true } satisfies StepProbeResult;
   },
   pollMs: 500,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'maintenance.deadline',
     (node) => `the HA manager has not taken ${node} out of maintenance`,
     'check the output of ha-manager status, then: proxroll resume',
@@ -128,7 +128,7 @@ async function releaseShutdownGuestsFromHa(node: string, context: RunContext): P
     const { requested } = guest.ha;
     const change = { kind: 'ha-stopped', vmid, guest: kind, title: formatGuestTitle(guest), home: node, requested } as const;
     await context.record({ type: 'loan.taken', loan: change });
-    await requestHaState(getLocalShell(context), getHaServiceId(guest), 'ignored');
+    await requestHaServiceStateChange(getLocalShell(context), getHaServiceId(guest), 'ignored');
   }
 }
 
@@ -147,6 +147,6 @@ async function recordGuestsWithoutFailback(node: string, context: RunContext): P
 }
 
 async function readHaStatus(context: RunContext): Promise<Extract<HaFacts, { kind: 'used' }>> {
-  const ha = await observeHa(getLocalShell(context), context.runtime.ports.clock.now());
+  const ha = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   return ha.kind === 'used' ? ha : { kind: 'used', nodes: {}, services: [] };
 }

@@ -3,41 +3,41 @@ import type { Step } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { NodeStepHandlers } from '../../../engine/steps/step-handler.ts';
 import { createPackageDownloadHandler, createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
-import { balancerOffHandler, balancerOnHandler } from './balancer.ts';
+import { suspendLoadBalancerHandler, resumeLoadBalancerHandler } from './balancer.ts';
 import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
 import { drainHandler, stopGuestsHandler } from './drain.ts';
-import { rebootGuardOffHandler, rebootGuardOnHandler } from './reboot-guard.ts';
-import { keepKernelHandler, tryKernelHandler } from './kernel-trial.ts';
+import { stopRebootAlertTimersHandler, startRebootAlertTimersHandler } from './reboot-guard.ts';
+import { makeNewKernelDefaultHandler, armKernelTrialBootHandler } from './kernel-trial.ts';
 import { haMaintenanceOffHandler, haMaintenanceOnHandler } from './ha-maintenance.ts';
 import { setCephNooutHandler, unsetCephNooutHandler } from './ceph-noout.ts';
 import { rebootHandler } from './reboot.ts';
-import { rejoinHandler } from './rejoin.ts';
+import { waitForNodeRejoinHandler } from './rejoin.ts';
 import { returnGuestsHandler } from './return-guests.ts';
 import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
   fetch: createPackageDownloadHandler(prefetchStateAfterLastJob),
-  'balancer-off': balancerOffHandler,
-  'balancer-on': balancerOnHandler,
+  'balancer-off': suspendLoadBalancerHandler,
+  'balancer-on': resumeLoadBalancerHandler,
   'maintenance-on': haMaintenanceOnHandler,
   'maintenance-off': haMaintenanceOffHandler,
   drain: drainHandler,
   'stop-guests': stopGuestsHandler,
   protect: setCephNooutHandler,
   'protect-off': unsetCephNooutHandler,
-  'guard-on': rebootGuardOnHandler,
-  'guard-off': rebootGuardOffHandler,
+  'guard-on': startRebootAlertTimersHandler,
+  'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
   upgrade: createAptUpgradeHandler(
     (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
     (context) => context.prefetchClusterState(),
   ),
   'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
-  'try-kernel': tryKernelHandler,
+  'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
-  rejoin: rejoinHandler,
-  'keep-kernel': keepKernelHandler,
+  rejoin: waitForNodeRejoinHandler,
+  'keep-kernel': makeNewKernelDefaultHandler,
   return: returnGuestsHandler,
 };
 

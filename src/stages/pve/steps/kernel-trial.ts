@@ -6,24 +6,24 @@ import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { kernelPinsQuery, runningKernelQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
 import { unpinKernel, clearOneShotBootEntry, isKernelTrialArmed, armKernelTrial } from '../clients/boot/kernel-trial.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import type { KernelTrial } from '../../../model/cluster/node.ts';
+import type { KernelTrialBoot } from '../../../model/cluster/node.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { buildNodeStepId, type KeepKernelStep, type TryKernelStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type MakeKernelDefaultStep, type BootKernelOnceStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 
 type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;
 
-export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = {
+export const armKernelTrialBootHandler: StepHandler<BootKernelOnceStep, { bootId: string }> = {
   remember: async ({ node }, context) => ({ bootId: await runQuery(getHostShell(context, node), bootIdQuery) }),
   run: async ({ node, trial }, { bootId }, context) => {
     if (isTrialEnabled(context)) await beginTrial(node, trial, bootId, context);
     else await endTrial(node, context);
   },
   probe: async ({ node, trial }, _remembered, context) => {
-    const change = findKernelTrial(node, context);
+    const change = findActiveKernelTrialBoot(node, context);
     if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
       return { yes: true, detail: `${trial.kernel} selected for the next boot only, with ${trial.before} as the fallback` };
@@ -39,9 +39,9 @@ export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = 
   }),
 };
 
-export const keepKernelHandler: StepHandler<KeepKernelStep> = {
+export const makeNewKernelDefaultHandler: StepHandler<MakeKernelDefaultStep> = {
   run: async ({ node }, _remembered, context) => {
-    const change = findKernelTrial(node, context);
+    const change = findActiveKernelTrialBoot(node, context);
     if (change === undefined) return;
     const { bootId, running } = await runQueries(getHostShell(context, node), { bootId: bootIdQuery, running: runningKernelQuery });
     if (!bootId.known) throw new UnreadableStateError(bootId.why);
@@ -51,11 +51,11 @@ export const keepKernelHandler: StepHandler<KeepKernelStep> = {
     await endTrial(node, context);
   },
   probe: ({ node }, _remembered, context) => {
-    const change = findKernelTrial(node, context);
+    const change = findActiveKernelTrialBoot(node, context);
     if (change === undefined) return Promise.resolve({ yes: true });
     return Promise.resolve({ yes: false, seen: `${change.before} is still the default kernel on ${node}`, again: true });
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'trial.failed',
     (node) => `could not make the new kernel the default on ${node}`,
     (node) => `on ${node}: proxmox-boot-tool kernel unpin; proxmox-boot-tool refresh; then: proxroll resume`,
@@ -63,12 +63,12 @@ export const keepKernelHandler: StepHandler<KeepKernelStep> = {
 };
 
 /** Sets the one-time boot entry again if it is gone, for example because a power failure has used it up. */
-export async function renewKernelTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
+export async function rearmKernelTrialBoot(node: string, trial: KernelTrialBoot, bootId: string, context: RunContext): Promise<void> {
   if (isTrialEnabled(context) && !(await isTrialArmed(node, trial, context))) await beginTrial(node, trial, bootId, context);
 }
 
 /** Builds the `PauseError` for a node that should have booted a new kernel on trial but came back on the old one. */
-export function buildOldKernelPause(node: string, running: string, { kernel }: KernelTrial): PauseError {
+export function buildOldKernelBootedPauseError(node: string, running: string, { kernel }: KernelTrialBoot): PauseError {
   return new PauseError('reboot.old-kernel', {
     what: `${node} came back on its old kernel`,
     seen: `either kernel ${kernel} failed its trial boot or the node lost power afterwards; ${running} is running and remains the default`,
@@ -80,22 +80,22 @@ function isTrialEnabled(context: RunContext): boolean {
   return context.runtime.config.new_kernel !== 'boot';
 }
 
-export function findKernelTrial(node: string, context: RunContext): KernelTrialChange | undefined {
+export function findActiveKernelTrialBoot(node: string, context: RunContext): KernelTrialChange | undefined {
   return context.state().loans.find((change): change is KernelTrialChange => change.kind === 'kernel-trial' && change.node === node);
 }
 
-async function isTrialArmed(node: string, trial: KernelTrial, context: RunContext): Promise<boolean> {
+async function isTrialArmed(node: string, trial: KernelTrialBoot, context: RunContext): Promise<boolean> {
   const shell = getHostShell(context, node);
   return (
-    findKernelTrial(node, context) !== undefined &&
+    findActiveKernelTrialBoot(node, context) !== undefined &&
     isTrialPin(await runQuery(shell, kernelPinsQuery), trial) &&
     (await isKernelTrialArmed(shell, trial))
   );
 }
 
-async function beginTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
+async function beginTrial(node: string, trial: KernelTrialBoot, bootId: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
-  if (findKernelTrial(node, context) === undefined) {
+  if (findActiveKernelTrialBoot(node, context) === undefined) {
     const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
     if (pinned !== undefined || pinnedForNextBoot !== undefined)
       throw new PauseError('trial.failed', {
@@ -110,7 +110,7 @@ async function beginTrial(node: string, trial: KernelTrial, bootId: string, cont
 
 /** Makes the newest kernel the default again, unless someone else has pinned a kernel in the meantime. */
 async function endTrial(node: string, context: RunContext): Promise<void> {
-  const change = findKernelTrial(node, context);
+  const change = findActiveKernelTrialBoot(node, context);
   if (change === undefined) return;
   const shell = getHostShell(context, node);
   await clearOneShotBootEntry(shell, change.by);
@@ -127,7 +127,7 @@ async function endTrial(node: string, context: RunContext): Promise<void> {
   await context.record({ type: 'loan.returned', loan: change });
 }
 
-function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrial): boolean {
+function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrialBoot): boolean {
   return pinned === before && pinnedForNextBoot === undefined;
 }
 

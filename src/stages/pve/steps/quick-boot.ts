@@ -8,7 +8,12 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getHostFacts, getConfiguredRebootMethod } from '../discovery/node-selectors.ts';
-import { allowQuickBoots, recordQuickBootAttempt, readQuickBootHistory, getQuickBootHistoryPath } from '../discovery/quick-boot-history.ts';
+import {
+  markNodeEligibleForKexec,
+  recordKexecBootAttempt,
+  readKexecBootHistory,
+  getKexecBootHistoryPath,
+} from '../discovery/quick-boot-history.ts';
 import { clearOneShotBootEntry } from '../clients/boot/kernel-trial.ts';
 import {
   readKernelCommandLine,
@@ -53,7 +58,7 @@ export async function loadKexecKernel(
     });
     return false;
   }
-  if (!(await recordQuickBootAttempt(context.runtime.ports.store, node, bootId))) return false;
+  if (!(await recordKexecBootAttempt(context.runtime.ports.store, node, bootId))) return false;
   // The boot loader's one-time entry for the new kernel is removed, because it would otherwise be used after a power failure.
   if (trial !== undefined) await clearOneShotBootEntry(shell, trial.by);
   return true;
@@ -66,7 +71,8 @@ export async function loadKexecKernel(
 export async function unloadKexecKernel(node: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
   const { store } = context.runtime.ports;
-  if ((await readQuickBootHistory(store, node, await runQuery(shell, bootIdQuery))) === 'earned') await allowQuickBoots(store, node);
+  if ((await readKexecBootHistory(store, node, await runQuery(shell, bootIdQuery))) === 'earned')
+    await markNodeEligibleForKexec(store, node);
   if (await runQuery(shell, isKexecLoadedQuery)) await runKexec(shell, kexecUnloadCommand);
 }
 
@@ -76,29 +82,29 @@ async function runKexec(shell: HostShell, command: ShellCommand): Promise<void> 
 }
 
 /** Makes a node eligible for quick boots once it is healthy after a reboot, unless that reboot was a quick boot that failed. */
-export async function updateQuickBootEligibility(node: string, context: RunContext): Promise<void> {
+export async function updateKexecEligibility(node: string, context: RunContext): Promise<void> {
   const wanted = getConfiguredRebootMethod(node, context.runtime.config);
   const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
   if ((wanted !== 'auto' && wanted !== 'quick') || reboot?.status !== 'done' || reboot.step.kind !== 'reboot' || reboot.step.by === 'soft')
     return;
   const { store } = context.runtime.ports;
   const shell = getHostShell(context, node);
-  const before = await readQuickBootHistory(store, node, await runQuery(shell, bootIdQuery));
-  if (before === 'not yet') await allowQuickBoots(store, node);
+  const before = await readKexecBootHistory(store, node, await runQuery(shell, bootIdQuery));
+  if (before === 'not yet') await markNodeEligibleForKexec(store, node);
   if (before !== 'lost' || reboot.step.by !== 'quick') return;
-  if (await runQuery(shell, wasBootedByKexecQuery)) return allowQuickBoots(store, node);
+  if (await runQuery(shell, wasBootedByKexecQuery)) return markNodeEligibleForKexec(store, node);
   const what = `${node} was not healthy after its quick boot, so it will reboot normally from now on`;
   if (context.state().warnings.some((warning) => warning.what === what)) return;
   await context.record({
     type: 'warned',
     subject: node,
     what,
-    next: `to allow quick boots again: rm /var/lib/proxroll/${getQuickBootHistoryPath(node)}`,
+    next: `to allow quick boots again: rm /var/lib/proxroll/${getKexecBootHistoryPath(node)}`,
   });
 }
 
 /** Returns advice for a node that has not recovered from a quick boot, which does not reset any hardware. */
-export function findQuickBootRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
+export function findKexecRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
   const reboot = state().steps.get(buildNodeStepId(node, 'reboot'));
   if (reboot?.step.kind !== 'reboot' || reboot.step.by !== 'quick') return undefined;
   return `a quick boot does not reset hardware, so power-cycle ${node} if a device is missing; otherwise fix the problem above; then: proxroll resume`;

@@ -3,19 +3,19 @@
  * once the node is back.
  */
 import { CommandFailedError } from '../../../clients/core/command.ts';
-import { writeRebootGuardNotifications, startRebootGuard, removeRebootGuardNotifications } from '../clients/reboot-guard.ts';
+import { writeRebootAlertNotifications, startRebootAlertTimer, removeRebootAlertNotifications } from '../clients/reboot-guard.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { proxrollUnitsQuery, stopUnit } from '../../../clients/linux/systemd.ts';
-import { rebootGuardUnitName } from '../../../clients/linux/unit-names.ts';
+import { rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { DisarmRebootAlertStep, ArmRebootAlertStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 
 type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;
 
-export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
+export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
   run: async ({ node, peers }, _remembered, context) => {
     const { run, loans } = context.state();
     const { config, buildRebootAlert: notBack } = context.runtime;
@@ -27,10 +27,10 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
       const messageFlag = messages === undefined ? {} : { told: true as const };
       await context.record({
         type: 'loan.taken',
-        loan: { kind: 'guard', node: peer, awaited: node, unit: rebootGuardUnitName(run), ...messageFlag },
+        loan: { kind: 'guard', node: peer, awaited: node, unit: rebootTimeoutAlertUnitName(run), ...messageFlag },
       });
       if (messages !== undefined) await storeAlertMessages(peer, messages, context);
-      await startRebootGuard(getHostShell(context, peer), {
+      await startRebootAlertTimer(getHostShell(context, peer), {
         run,
         node,
         afterS,
@@ -48,14 +48,14 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
       : { yes: false, seen: `the reboot alert timer is missing on ${missing.join(', ')}`, again: true };
   },
   pollMs: 2000,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'guard.failed',
     (node) => `could not set up the alert that other nodes send if ${node} does not come back from its reboot`,
     'check the nodes listed above, then: proxroll resume',
   ),
 };
 
-export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
+export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = {
   run: async (_step, _remembered, context) => {
     // One unreachable peer must not prevent the timers on the other peers from being removed.
     const errors: unknown[] = [];
@@ -77,7 +77,7 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
     );
   },
   pollMs: 2000,
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'guard.failed',
     (node) => `${node} is back, but its reboot alert could not be removed from the other nodes`,
     "on those nodes: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
@@ -90,7 +90,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
   // The notification file is removed if the journal says that it was written (`told`), even if notifications are no longer configured.
   // Journals of older releases lack that flag, so the file is also removed whenever notifications are configured.
   if (change.told === true || context.runtime.buildRebootAlert !== undefined)
-    await removeRebootGuardNotifications(shell, context.state().run);
+    await removeRebootAlertNotifications(shell, context.state().run);
   await context.record({ type: 'loan.returned', loan: change });
 }
 
@@ -100,7 +100,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
  */
 async function storeAlertMessages(peer: string, messages: string, context: RunContext): Promise<void> {
   try {
-    await writeRebootGuardNotifications(getHostShell(context, peer), context.state().run, messages);
+    await writeRebootAlertNotifications(getHostShell(context, peer), context.state().run, messages);
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
     await context.record({
@@ -117,5 +117,7 @@ function listGuards(context: RunContext): readonly GuardChange[] {
 }
 
 async function hasGuardTimer(peer: string, context: RunContext): Promise<boolean> {
-  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).includes(`${rebootGuardUnitName(context.state().run)}.timer`);
+  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).includes(
+    `${rebootTimeoutAlertUnitName(context.state().run)}.timer`,
+  );
 }

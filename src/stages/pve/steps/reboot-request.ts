@@ -90,7 +90,7 @@ function createPendingReboot({ runtime: observed }: RunContext): PendingReboot {
  *
  * @param uptimeS The time since the node's userspace started.
  */
-export function wasUpBeforeRebootRequest(node: string, uptimeS: number, context: RunContext): boolean {
+export function isNodeUpSinceBeforeRebootRequest(node: string, uptimeS: number, context: RunContext): boolean {
   const pending = getPendingReboots(context).get(node);
   return pending !== undefined && uptimeS * 1000 > context.runtime.ports.clock.elapsed() - pending.sinceMs;
 }

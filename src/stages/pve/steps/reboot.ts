@@ -3,7 +3,13 @@
  * proves a reboot, and only systemd's soft reboot counter proves a soft reboot.
  */
 import { activeTasksQuery } from '../clients/tasks.ts';
-import { bootIdQuery, holdFilesQuery, isSameKernelBoot, kernelBootIdQuery, nodeUptimeQuery } from '../../../clients/linux/host.ts';
+import {
+  bootIdQuery,
+  holdFilesQuery,
+  isSameBootIgnoringSoftReboots,
+  kernelBootIdQuery,
+  nodeUptimeQuery,
+} from '../../../clients/linux/host.ts';
 import { kernelPinsQuery, runningKernelQuery } from '../../../clients/linux/kernel.ts';
 import { vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { isNonConsoleTask } from '../../../clients/proxmox/pvesh.ts';
@@ -15,12 +21,12 @@ import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../gates/de
 import { formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
-import type { HoldFacts } from '../../../model/cluster/node.ts';
+import type { HoldFileContents } from '../../../model/cluster/node.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { mustLeaveBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { mustEvacuateGuestBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
@@ -29,15 +35,15 @@ import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-c
 import { SingleUseStepCache, maxStepCacheAgeMs } from '../../../engine/steps/step-cache.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
-import { buildOldKernelPause, renewKernelTrial, findKernelTrial } from './kernel-trial.ts';
+import { buildOldKernelBootedPauseError, rearmKernelTrialBoot, findActiveKernelTrialBoot } from './kernel-trial.ts';
 import { readStorageDependencies } from '../discovery/dependencies.ts';
 import { readGuestsOnNode } from '../discovery/live-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
-import { assertNodeIsShuttingDown, requestNodeReboot, wasUpBeforeRebootRequest } from './reboot-request.ts';
+import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
-import { recordGuestsStoppingWithNode, filterRunningGuests } from '../migration/remaining-guests.ts';
+import { recordGuestsStoppedByNodeReboot, filterRunningGuests } from '../migration/remaining-guests.ts';
 
 /**
  * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
@@ -69,7 +75,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
     // An earlier process may already have requested the reboot, and systemd refuses a second request during a shutdown.
     if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
-    if (trial !== undefined) await renewKernelTrial(node, trial, bootId, context);
+    if (trial !== undefined) await rearmKernelTrialBoot(node, trial, bootId, context);
     let cluster = await assertSafeToReboot(node, context);
     // While tasks are running, a guest may be starting on or migrating to this node without having a process yet. The whole cluster is
     // therefore checked again.
@@ -97,7 +103,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   probe: async ({ node, expectedKernel, by }, { bootId }, context) => {
     const shell = getHostShell(context, node);
     const boot = await runQuery(shell, kernelBootIdQuery);
-    const now = by === 'soft' && isSameKernelBoot(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
+    const now = by === 'soft' && isSameBootIgnoringSoftReboots(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
     if (!hasRestarted(by, bootId, now)) {
       await assertNodeIsShuttingDown(node, by, context);
       return { yes: false, seen: `${node} has not rebooted yet` };
@@ -105,17 +111,17 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const { upFor, kernel } = await runQueries(shell, { upFor: nodeUptimeQuery, kernel: runningKernelQuery });
     if (!upFor.known || !kernel.known) throw new UnreadableStateError(getFirstFailureReason([upFor, kernel]));
     const running = kernel.value;
-    if (wasUpBeforeRebootRequest(node, upFor.value.programsS, context))
+    if (isNodeUpSinceBeforeRebootRequest(node, upFor.value.programsS, context))
       return {
         yes: false,
         seen: `${node} has a new boot ID, but its uptime shows that it has not rebooted since the request`,
       };
-    if (by === 'soft' && isSameKernelBoot(now, bootId)) {
+    if (by === 'soft' && isSameBootIgnoringSoftReboots(now, bootId)) {
       await warnAboutSurvivingProcesses(node, upFor.value.programsS, context);
       return { yes: true, kernel: running, detail: `soft reboot, still on kernel ${running}` };
     }
-    const trial = findKernelTrial(node, context);
-    if (trial !== undefined && running === trial.before) throw buildOldKernelPause(node, running, trial);
+    const trial = findActiveKernelTrialBoot(node, context);
+    if (trial !== undefined && running === trial.before) throw buildOldKernelBootedPauseError(node, running, trial);
     if (expectedKernel !== undefined && running !== expectedKernel) {
       // An administrator may have pinned the old kernel because the new one did not boot. A pin on the running kernel must have been set
       // during this reboot, because otherwise that kernel would have been `expectedKernel`.
@@ -155,7 +161,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
  * count.
  */
 function hasRestarted(by: RebootStep['by'], before: string, now: string): boolean {
-  return by === 'soft' ? now !== before : !isSameKernelBoot(now, before);
+  return by === 'soft' ? now !== before : !isSameBootIgnoringSoftReboots(now, before);
 }
 
 /**
@@ -213,7 +219,7 @@ interface PreRebootState {
   readonly stopping: boolean;
   /** The process ID of each running VM, by VMID. */
   readonly processes: Readonly<Record<string, number>>;
-  readonly hold: QueryResult<readonly HoldFacts[]>;
+  readonly hold: QueryResult<readonly HoldFileContents[]>;
   /** True if the node runs no Proxmox VE task and no other node is migrating a guest. */
   readonly isQuiet: boolean;
 }
@@ -283,7 +289,7 @@ async function assertNodeEmpty(
   if (!cluster.guests.known) throw new UnreadableStateError(`cannot read the list of guests: ${cluster.guests.why}`);
   const { guests, strangers: unknownVms } = await readGuestsOnNode(node, cluster.guests.value, processes, context);
   const here = await filterRunningGuests(
-    guests.filter((guest) => mustLeaveBeforeReboot(guest, cluster, context.runtime.config) || !needsEvacuation(guest)),
+    guests.filter((guest) => mustEvacuateGuestBeforeReboot(guest, cluster, context.runtime.config) || !needsEvacuation(guest)),
     context,
   );
   if (here.length + unknownVms.length > 0)
@@ -292,7 +298,7 @@ async function assertNodeEmpty(
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started these guests on ${node}, then: proxroll resume`,
     });
-  await recordGuestsStoppingWithNode(node, { guests, snapshot: cluster }, context);
+  await recordGuestsStoppedByNodeReboot(node, { guests, snapshot: cluster }, context);
 }
 
 /**

@@ -4,11 +4,11 @@
 import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import type { QuorumStatus } from '../../../clients/proxmox/cluster/quorum.ts';
-import { isUnrelatedStorageOutage } from '../../../gates/recovery.ts';
+import { isStorageOutageUnrelatedToReboot } from '../../../gates/recovery.ts';
 import { formatClearHaErrorHint, formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { maskNumbersInKernelMessage } from '../clients/boot/kernel-log.ts';
 import { describeZfsPoolProblem, type ZfsHealth } from '../../../model/cluster/node.ts';
-import { mayBeServedByStoppedGuest } from '../discovery/node-selectors.ts';
+import { mayStorageDependOnStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { CephFacts } from '../../../model/cluster/ceph.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
@@ -176,7 +176,7 @@ function listResourceProblems(
       ? [`${node} is not reporting its status to the cluster yet`]
       : []),
     ...before.storages
-      .filter((storage) => !available.includes(storage) && !mayBeServedByStoppedGuest(storage, resources.storages, pendingVmids))
+      .filter((storage) => !available.includes(storage) && !mayStorageDependOnStoppedGuest(storage, resources.storages, pendingVmids))
       .map((storage) => `storage ${storage} is not available on ${node}`),
     ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(
       ({ title }) => `${title} is set to start at boot on ${node} but is not running`,
@@ -186,7 +186,7 @@ function listResourceProblems(
 
 /** Lists the storages that the node had before, and that are now missing through no fault of its own. */
 export function listUnrelatedStorageOutages({ storages: before }: NodeHealthBaseline, { storages }: ClusterResources): readonly string[] {
-  return before.filter((storage) => isUnrelatedStorageOutage(storage, storages));
+  return before.filter((storage) => isStorageOutageUnrelatedToReboot(storage, storages));
 }
 
 export function listStoppedOnbootGuests(

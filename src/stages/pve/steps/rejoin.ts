@@ -16,13 +16,13 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import type { RejoinStep, StepId } from '../../../model/plan/step.ts';
+import type { WaitForNodeRecoveryStep, StepId } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { observeHa } from '../discovery/observe-guests.ts';
+import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
-import { updateQuickBootEligibility, findQuickBootRecoveryAdvice } from './quick-boot.ts';
+import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   listStoppedOnbootGuests,
@@ -39,11 +39,11 @@ import {
   findHaRecoveryAdvice,
 } from './recovery-checks.ts';
 
-export const rejoinHandler: StepHandler<RejoinStep> = {
+export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
   run: () => Promise.resolve(),
   probe: async (step, _remembered, context) => {
     const answer = await checkNodeRecovered(step, context);
-    if (answer.yes) await updateQuickBootEligibility(step.node, context);
+    if (answer.yes) await updateKexecEligibility(step.node, context);
     return answer;
   },
   onTimeout: ({ node }, seen, next = 'fix the problems listed above, then: proxroll resume') => ({
@@ -56,7 +56,7 @@ export const rejoinHandler: StepHandler<RejoinStep> = {
   }),
 };
 
-async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promise<StepProbeResult> {
+async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult> {
   const cached = await reuseResultUntilBroadcast(step, context);
   if (cached !== undefined) return cached;
   const [nodeView, clusterView, ha, ceph] = await Promise.all([
@@ -79,7 +79,7 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
     const answer: StepProbeResult = {
       yes: false,
       seen,
-      ...omitUndefined({ next: ha.next ?? findQuickBootRecoveryAdvice(step.node, context) }),
+      ...omitUndefined({ next: ha.next ?? findKexecRecoveryAdvice(step.node, context) }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
       ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
     };
@@ -120,7 +120,7 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
 const broadcastPollIntervalMs = 250;
 const broadcastWaitMs = 30_000;
 
-function isBroadcastWaitOver({ id }: RejoinStep, context: RunContext): boolean {
+function isBroadcastWaitOver({ id }: WaitForNodeRecoveryStep, context: RunContext): boolean {
   const step = context.state().steps.get(id);
   return step?.status !== 'in-flight' || context.runtime.ports.clock.now() - step.startedAtMs >= broadcastWaitMs;
 }
@@ -143,7 +143,7 @@ function getBroadcastWaits({ perRun }: RunContext): NonNullable<PerRunState['bro
  * Returns the step's previous check result if no node has broadcast a new status since then. This avoids repeating all the other health
  * queries.
  */
-async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext): Promise<StepProbeResult | undefined> {
+async function reuseResultUntilBroadcast(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult | undefined> {
   const before = getBroadcastWaits(context).get(step.id);
   getBroadcastWaits(context).delete(step.id);
   if (before?.broadcast.known !== true || isBroadcastWaitOver(step, context)) return undefined;
@@ -161,7 +161,7 @@ interface NodeCheckResult {
   readonly errors: readonly string[];
 }
 
-async function checkNode({ node, before }: RejoinStep, context: RunContext): Promise<NodeCheckResult> {
+async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
   const { kernelErrors, configuredLinks, ...now } = await runQueries(getHostShell(context, node), {
     services: pveServiceStatesQuery,
     failed: failedUnitsQuery,
@@ -213,7 +213,7 @@ interface ClusterCheckResult {
  */
 const storageGraceMs = 60_000;
 
-async function checkClusterView({ id, node, before }: RejoinStep, context: RunContext): Promise<ClusterCheckResult> {
+async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
   const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
   const waiting = [...listVmidsAwaitingStart(context), ...context.state().acceptedDown];
@@ -236,7 +236,7 @@ const manualRestartGraceMs = 2 * 60_000;
  *
  * @throws PauseError
  */
-function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckResult['down'], context: RunContext): void {
+function assertOnbootGuestsRunning({ id, node }: WaitForNodeRecoveryStep, down: ClusterCheckResult['down'], context: RunContext): void {
   if (getStepElapsedMs({ id }, context) < manualRestartGraceMs) return;
   const titles = down.map(({ title }) => title).join(', ');
   const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
@@ -260,7 +260,7 @@ async function checkHaRecovery(
 ): Promise<{ readonly problems: readonly string[]; readonly next?: string }> {
   const { ha } = context.getClusterState();
   if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
-  const now = await observeHa(getLocalShell(context), context.runtime.ports.clock.now());
+  const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   const next = findHaRecoveryAdvice(node, now);
   return { problems: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
 }
@@ -280,7 +280,7 @@ const healingPollIntervalMs = 30_000;
  * @returns Whether the step has been waiting long enough for that warning.
  */
 async function warnAboutSlowHealing(
-  { id, node }: RejoinStep,
+  { id, node }: WaitForNodeRecoveryStep,
   system: 'Ceph' | 'ZFS',
   problems: readonly string[],
   context: RunContext,

@@ -5,13 +5,13 @@ import type { TemporaryGuestChange } from '../../../model/run/temporary-change.t
 import { PauseError } from '../../../model/run/pause.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { ReturnGuestsStep } from '../../../model/plan/step.ts';
+import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
   hasGuestWithoutActiveMove,
   hasGuestWaitedTooLong,
-  canOperateOnGuest,
+  isGuestUnlockedAndRetryDue,
   getMigrationResultsByStep,
   type MoveDispatchResult,
   type MigrationStepState,
@@ -23,22 +23,22 @@ import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, ty
 import { isGuestUp } from '../discovery/live-guests.ts';
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import {
-  findTimedOutShutdownStartMs,
-  findPendingShutdownStartMs,
+  findTimedOutShutdownRequestTimeMs,
+  findPendingShutdownRequestTimeMs,
   checkGuestRestartedSinceShutdown,
   listGuestChangesToRevert,
-  detectHostRebootSinceMove,
+  detectNodeRebootSinceGuestMove,
   checkGuestReturnComplete,
-  mayInvolveGuestShutdown,
-  wasGuestRestartedByFailedMoveHome,
+  canChangeInvolveGuestShutdown,
+  wasGuestRestartedAfterFailedReturn,
 } from '../migration/return-status.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveGuestMoves } from '../migration/guest-operation.ts';
-import { requestHaMoveHome, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
+import { requestHaMoveToOriginalNode, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
 import { describePendingHaContainerStart, getHaGuestLocations } from '../migration/ha-drain.ts';
 import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
-import { lacksSharedStorage, mayStartGuestYet } from '../migration/remaining-guests.ts';
-import { listReasonsGuestNoLongerFitsHome } from '../migration/reserved-capacity.ts';
+import { lacksSharedStorage, isGuestNextInStartOrder } from '../migration/remaining-guests.ts';
+import { listCapacityObstaclesToGuestReturn } from '../migration/reserved-capacity.ts';
 
 /**
  * How long to wait when a guest cannot move back to its home node. A node that has just rebooted may briefly be unreachable or still in
@@ -55,7 +55,7 @@ export const operationRetryDelayMs = 60_000;
  */
 const storageTimeoutMs = 5 * 60_000;
 
-export interface ReturnState extends MigrationStepState<ReturnGuestsStep> {
+export interface ReturnState extends MigrationStepState<MoveGuestsBackStep> {
   /** The guests that had not yet been moved back or started at the last poll. */
   away: readonly AwayGuest[];
   clusterObservedAtMs: number;
@@ -101,7 +101,7 @@ export async function dispatchReturnMoves(
     lacksSharedStorage(guest, cluster) &&
     !hasGuestWaitedTooLong(guest.vmid, storageTimeoutMs, mover);
   const ready = candidates.filter(
-    (awayGuest) => awayGuest.isShuttingDown !== true && canOperateOnGuest(awayGuest.guest, mover) && !waitsForStorage(awayGuest),
+    (awayGuest) => awayGuest.isShuttingDown !== true && isGuestUnlockedAndRetryDue(awayGuest.guest, mover) && !waitsForStorage(awayGuest),
   );
   const activeChanges = listGuestChangesToRevert(step, context).filter((change) => activeMoves.some(({ vmid }) => vmid === change.vmid));
   const starting = new Set([...ready.map(({ loan: change }) => change), ...activeChanges].filter(needsOnlyStart).map(({ vmid }) => vmid));
@@ -109,7 +109,7 @@ export async function dispatchReturnMoves(
   // The node's own guests return first. Guests that were moved to make room for them only fit on their original nodes again after that.
   const due = [...ready]
     .sort((a, b) => Number(a.loan.home !== step.node) - Number(b.loan.home !== step.node))
-    .filter(({ guest, loan: change }) => !needsOnlyStart(change) || mayStartGuestYet(guest, others, cluster));
+    .filter(({ guest, loan: change }) => !needsOnlyStart(change) || isGuestNextInStartOrder(guest, others, cluster));
   const sent: InFlightMove[] = [];
   for (const awayGuest of due) {
     const { guest, loan: change } = awayGuest;
@@ -160,7 +160,7 @@ async function listGuestsStillAway(
       await context.record({ type: 'loan.returned', loan: change, detail: 'the guest no longer exists', gone: true });
       continue;
     }
-    const shutdownStartMs = await findPendingShutdownStartMs(change, guest, context);
+    const shutdownStartMs = await findPendingShutdownRequestTimeMs(change, guest, context);
     if (shutdownStartMs !== undefined) {
       if (context.runtime.ports.clock.now() - shutdownStartMs < shutdownGracePeriodMs)
         away.push({ guest, loan: change, isShuttingDown: true });
@@ -174,8 +174,8 @@ async function listGuestsStillAway(
     }
     // A guest whose shutdown timed out may still be shutting down, because a jump of the wall clock can make its grace period seem to be
     // over.
-    const askedAtMs = findTimedOutShutdownStartMs(guest, change, context);
-    const hasFailedBefore = askedAtMs !== undefined || wasGuestRestartedByFailedMoveHome(guest, mover.beganAtMs, context);
+    const askedAtMs = findTimedOutShutdownRequestTimeMs(guest, change, context);
+    const hasFailedBefore = askedAtMs !== undefined || wasGuestRestartedAfterFailedReturn(guest, mover.beganAtMs, context);
     const needsOperation =
       !hasFailedBefore || !(await isGuestUp(guest, context)) || (await checkGuestRestartedSinceShutdown(change, guest, askedAtMs, context));
     if (needsOperation) away.push({ guest, loan: findGuestTemporaryChange(vmid, context) ?? change });
@@ -198,7 +198,7 @@ async function giveUpOnShutdown(
   { records, context }: ReturnState,
 ): Promise<void> {
   const moved = change.kind === 'guest-stopped' && node !== change.home ? { on: node } : {};
-  if (mayInvolveGuestShutdown(change) && change.askedAtMs === undefined)
+  if (canChangeInvolveGuestShutdown(change) && change.askedAtMs === undefined)
     await context.record({ type: 'loan.taken', loan: { ...change, ...moved, askedAtMs } });
   records.get(change.vmid).strandedReason = 'the guest is still running although it was asked to shut down';
 }
@@ -241,7 +241,7 @@ function needsOnlyStart({ kind }: TemporaryGuestChange): boolean {
   return kind === 'guest-stopped' || kind === 'guest-left';
 }
 
-export function findNextNode(step: ReturnGuestsStep, context: RunContext): string | undefined {
+export function findNextNode(step: MoveGuestsBackStep, context: RunContext): string | undefined {
   const { plan, nodesDone } = context.state();
   return plan?.tracks.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
 }
@@ -251,10 +251,10 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   const { home } = change;
   if (change.kind === 'guest-stopped' || change.kind === 'guest-left') return startGuestOperation(guest, 'start', guest.node, context);
   if (change.kind === 'ha-stopped') return restoreHaRequestedState(change, cluster, context);
-  if (change.kind === 'ha-moved') return requestHaMoveHome(guest, change, mover, cluster);
+  if (change.kind === 'ha-moved') return requestHaMoveToOriginalNode(guest, change, mover, cluster);
   const { config } = context.runtime;
   const phase = await getNextOfflineMovePhase(guest, context);
-  const reboot = phase === undefined && guest.node !== home ? await detectHostRebootSinceMove(guest, context) : undefined;
+  const reboot = phase === undefined && guest.node !== home ? await detectNodeRebootSinceGuestMove(guest, context) : undefined;
   if (reboot === 'autostart-running') return;
   const record = mover.records.get(guest.vmid);
   const { homeStartFailure } = record;
@@ -270,7 +270,7 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   const obstacles = [
     ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['the policy for this guest does not allow migration']),
     ...findMigrationObstacles(guest, home, cluster, options),
-    ...listReasonsGuestNoLongerFitsHome(guest, home, cluster, context),
+    ...listCapacityObstaclesToGuestReturn(guest, home, cluster, context),
     ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),
   ];
   if (options.way === 'ha-manager') {

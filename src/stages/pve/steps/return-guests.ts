@@ -1,7 +1,7 @@
 /** Moves guests back to their home node and starts those that were stopped. A guest that cannot return is reported and left where it is. */
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
-import { buildNodeStepId, type ReturnGuestsStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
@@ -30,7 +30,7 @@ import { getHaGuestLocations, getHaServicesBeforeMaintenance } from '../migratio
 import { findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
 import { type ReturnState, findNextNode, dispatchReturnMoves, operationRetryDelayMs } from './return-dispatch.ts';
 
-export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
+export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
   run: async (step, _remembered, context) => {
     const { clock } = context.runtime.ports;
     getMigrationResultsByStep(context).delete(step.id);
@@ -82,7 +82,7 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
  * Checks that every guest is back on its original node or has been reported as unable to return. The guests' status is taken from the
  * journal, so only the HA manager's state has to be queried.
  */
-async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): Promise<StepProbeResult> {
+async function checkGuestsAreHome(step: MoveGuestsBackStep, context: RunContext): Promise<StepProbeResult> {
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
   const titles = [...getActiveGuestMoves(context), ...away].map(({ title }) => title);
   if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
@@ -95,7 +95,7 @@ async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): 
     : { yes: false, seen: unsettled.seen, again: true };
 }
 
-function buildTimeoutReason({ node }: ReturnGuestsStep, seen: string): PauseReason {
+function buildTimeoutReason({ node }: MoveGuestsBackStep, seen: string): PauseReason {
   return {
     what: `timed out while returning guests to ${node}`,
     seen,

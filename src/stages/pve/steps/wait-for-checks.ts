@@ -6,7 +6,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { createRequestedPause, CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
+import { createUserRequestedPauseError, CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
 import { getPollIntervalMs } from '../../../engine/steps/waiting.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
@@ -14,7 +14,7 @@ import { runPreflightChecks } from '../checks/preflight.ts';
 import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
 import { readPmxcfsVersion, waitForPmxcfsChange } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { findUnreadableRebootFact } from '../plan/reboot-decision.ts';
+import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
 
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
 export const freshClusterStateMaxAgeMs = 15_000;
@@ -109,7 +109,7 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
 async function honourControlRequest(waitedFor: string, context: RunContext): Promise<void> {
   const request = await context.readControlRequest();
   if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for this problem to clear: ${waitedFor}`);
-  if (request === 'pause') throw createRequestedPause(`the run was waiting for this problem to clear: ${waitedFor}`);
+  if (request === 'pause') throw createUserRequestedPauseError(`the run was waiting for this problem to clear: ${waitedFor}`);
 }
 
 /** Builds the `PauseError` for the case that proxroll is stopped while it waits for the checks to pass. */
@@ -154,7 +154,7 @@ export async function waitForNodeChecksToPass(
  * - The reboot is blocked only by slow work, such as a backup.
  * - The node would fail to boot, in which case no boot entry may be set.
  */
-export function mustCheckBeforePreparingReboot(node: string, context: RunContext): boolean {
+export function mustWaitBeforePreparingReboot(node: string, context: RunContext): boolean {
   const blockers = buildNodeChecks(node, context, { reboots: true })(context.getClusterState()).filter(isBlockingFinding);
   return (
     getSelfClearingTimeoutMs(blockers) > blockerTimeoutMs ||
@@ -193,7 +193,7 @@ export async function waitForNodeFacts(node: string, context: RunContext, maxSta
     const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
     const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
     fresh = false;
-    const unread = cluster === undefined ? undefined : findUnreadableRebootFact(node, cluster);
+    const unread = cluster === undefined ? undefined : findMissingDataForRebootDecision(node, cluster);
     if (cluster !== undefined && unread === undefined) return cluster;
     if (isLastAttempt && cluster !== undefined && clock.elapsed() < deadlineMs) throw buildStoppedPause(unread ?? '');
     if (isLastAttempt && cluster !== undefined)

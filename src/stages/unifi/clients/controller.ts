@@ -7,8 +7,8 @@ import { formatHttpsOrigin } from '../../../model/network/address.ts';
 import type { PasswordCredentials, ApiKeyCredentials } from '../../../model/network/credentials.ts';
 import { createRedactor } from '../../../model/text/redact.ts';
 import type { Clock } from '../../../ports/clock.ts';
-import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
-import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
+import type { HttpClient, HttpResponse, HttpRequest } from '../../../ports/http.ts';
+import { parseJsonResponse, truncateWithEllipsis, sendWebServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface UnifiControllerAddress {
   /** The controller's name under `machines` in the configuration. */
@@ -51,7 +51,7 @@ export class UnifiController {
   constructor(
     readonly address: UnifiControllerAddress,
     private readonly login: ApiKeyCredentials | PasswordCredentials,
-    private readonly http: Http,
+    private readonly http: HttpClient,
     private readonly clock: Clock,
   ) {
     this.#redact = createRedactor(['key' in login ? login.key : login.password]);
@@ -161,7 +161,7 @@ export class UnifiController {
       body === undefined
         ? ({ method: 'GET', url, headers } as const)
         : ({ method: 'POST', url, headers: { ...headers, 'content-type': 'application/json' }, body: JSON.stringify(body) } as const);
-    return sendServiceRequest(
+    return sendWebServiceRequest(
       this.http,
       { ...request, deadlineMs: requestTimeoutMs, effect, accepted: true, maxBodyLength: maxResponseBytes },
       (detail) => this.#permanentError(detail, `proxroll trust ${this.address.name}`),

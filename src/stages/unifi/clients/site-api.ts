@@ -3,8 +3,8 @@ import { isIP } from 'node:net';
 import { z } from 'zod';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { isValidPackageVersion, toSingleLine } from '../../../model/text/untrusted-text.ts';
-import { isNewerFirmware, type NetworkDevice, type WiredClient } from '../../../model/network/network-device.ts';
-import { lenientNumber, lenientString, optionalJsonField } from '../../../clients/core/lenient-json.ts';
+import { isNewerFirmware, type NetworkDevice, type WiredNetworkClient } from '../../../model/network/network-device.ts';
+import { lenientNumberSchema, lenientStringSchema, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { UnifiController } from './controller.ts';
 
@@ -15,8 +15,8 @@ const macSchema = z
 /** The controller may send an empty string instead of a MAC address. */
 const optionalMacSchema = optionalJsonField(z.union([z.literal('').transform(() => undefined), macSchema]));
 /** Parses a device or site name. Names are shortened to a single line, because users and vendors can put any text in them. */
-const labelSchema = lenientString.transform((text) => toSingleLine(text, 100));
-const versionSchema = lenientString.refine((text) => text === '' || isValidPackageVersion(text), 'not a version');
+const labelSchema = lenientStringSchema.transform((text) => toSingleLine(text, 100));
+const versionSchema = lenientStringSchema.refine((text) => text === '' || isValidPackageVersion(text), 'not a version');
 const uplinkSchema = z.object({ uplink_mac: optionalMacSchema });
 const deviceSchema = z.object({
   mac: macSchema,
@@ -25,15 +25,15 @@ const deviceSchema = z.object({
   type: optionalJsonField(z.string()),
   adopted: optionalJsonField(z.boolean()),
   disabled: optionalJsonField(z.boolean()),
-  state: optionalJsonField(lenientNumber),
+  state: optionalJsonField(lenientNumberSchema),
   version: optionalJsonField(versionSchema),
   upgradable: optionalJsonField(z.boolean()),
   upgrade_to_firmware: optionalJsonField(versionSchema),
   rollupgrade: optionalJsonField(z.boolean()),
-  uptime: optionalJsonField(lenientNumber),
-  startup_timestamp: optionalJsonField(lenientNumber),
-  last_seen: optionalJsonField(lenientNumber),
-  next_interval: optionalJsonField(lenientNumber),
+  uptime: optionalJsonField(lenientNumberSchema),
+  startup_timestamp: optionalJsonField(lenientNumberSchema),
+  last_seen: optionalJsonField(lenientNumberSchema),
+  next_interval: optionalJsonField(lenientNumberSchema),
   outlet_table: optionalJsonField(z.array(z.unknown())),
   uplink: optionalJsonField(uplinkSchema),
   last_uplink: optionalJsonField(uplinkSchema),
@@ -135,7 +135,7 @@ const clientSchema = z.object({
 });
 
 /** Lists the wired clients, each with the device that it is plugged into. */
-export async function fetchWiredClients(controller: UnifiController): Promise<readonly WiredClient[]> {
+export async function fetchWiredClients(controller: UnifiController): Promise<readonly WiredNetworkClient[]> {
   return parseRows(clientSchema, await controller.read('stat/sta')).flatMap(
     ({ mac: macAddress, ip, is_wired: isWired, sw_mac: at, ap_mac: radio }) =>
       // The controller marks some wired clients as wireless. They can be recognized by having no access point.
@@ -159,10 +159,10 @@ export async function requestFirmwareUpgrade(controller: UnifiController, { mac:
   await controller.sendCommand('cmd/devmgr', { cmd: 'upgrade', mac: macAddress });
 }
 
-const backupSchema = z.object({ time: optionalJsonField(lenientNumber), url: optionalJsonField(z.string()) });
+const backupSchema = z.object({ time: optionalJsonField(lenientNumberSchema), url: optionalJsonField(z.string()) });
 
 /** Returns the time of the controller's newest backup, or `undefined` if it has no backup. */
-export async function fetchLastControllerBackupMs(controller: UnifiController): Promise<number | undefined> {
+export async function fetchLastControllerBackupTimeMs(controller: UnifiController): Promise<number | undefined> {
   const times = parseRows(backupSchema, await controller.read('cmd/backup', { cmd: 'list-backups' })).flatMap(({ time }) => time ?? []);
   return times.length === 0 ? undefined : Math.max(...times);
 }

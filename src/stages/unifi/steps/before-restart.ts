@@ -5,14 +5,14 @@ import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { refreshClusterState } from '../../pve/discovery/refresh.ts';
 import { assessDeviceOutage } from '../outage-impact.ts';
 import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
-import { getUnifiControllerForStep, pauseIfControllerRefuses } from './device-access.ts';
-import { fetchLastControllerBackupMs, createControllerBackup } from '../clients/site-api.ts';
+import { getUnifiControllerForStep, pauseRunOnUnifiControllerError } from './device-access.ts';
+import { fetchLastControllerBackupTimeMs, createControllerBackup } from '../clients/site-api.ts';
 
 /** The clocks of two devices may differ by this much. */
 const clockSkewS = 30;
@@ -35,7 +35,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
     const isFresh = newestS - (device.seenAtS ?? 0) <= 2 * device.everyS + clockSkewS;
     return isFresh ? { yes: true } : { yes: false, seen: 'the device has not reported to its controller recently' };
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'reboot.unsafe',
     (node) => `${node} was not restarted`,
     'check the status of the device in the UniFi controller, then: proxroll run --stage unifi',
@@ -53,7 +53,7 @@ export async function readDeviceRestartImpact(
 ): Promise<{ network: NetworkTopology; dependency: QueryResult<MachineDependency> }> {
   const { controller, id } = getUnifiControllerForStep(step, context);
   const { snapshot } = await refreshClusterState(context);
-  const network = await pauseIfControllerRefuses(step, readNetworkTopology(controller, snapshot, context.runtime));
+  const network = await pauseRunOnUnifiControllerError(step, readNetworkTopology(controller, snapshot, context.runtime));
   const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, snapshot);
   const outage = against && { why: against.why, fix: against.lift ?? 'restart it by hand', transient: mayPass === true };
   return { network, dependency: knownValue({ kind: 'network', ...omitUndefined({ outage }) }) };
@@ -90,7 +90,10 @@ function getStepsWithBackup({ perRun }: RunContext): NonNullable<PerRunState['st
 }
 
 async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {
-  const lastMs = await pauseIfControllerRefuses(step, fetchLastControllerBackupMs(getUnifiControllerForStep(step, context).controller));
+  const lastMs = await pauseRunOnUnifiControllerError(
+    step,
+    fetchLastControllerBackupTimeMs(getUnifiControllerForStep(step, context).controller),
+  );
   return lastMs !== undefined && context.runtime.ports.clock.now() - lastMs <= maxBackupAgeMs;
 }
 
@@ -108,7 +111,7 @@ export const backUpUnifiControllerHandler: MachineStepHandler = {
   pollMs: 5000,
   run: async (step, _memo, context) => {
     if (await hasRecentBackup(step, context)) return;
-    await pauseIfControllerRefuses(step, createControllerBackup(getUnifiControllerForStep(step, context).controller));
+    await pauseRunOnUnifiControllerError(step, createControllerBackup(getUnifiControllerForStep(step, context).controller));
     getStepsWithBackup(context).add(step.id);
   },
   probe: async (step, _memo, context) =>

@@ -38,7 +38,7 @@ export async function fetchUnifiDeviceSnapshot(step: MachineStep, context: RunCo
 }
 
 /** Awaits a controller request. An error that needs the administrator, such as a rejected login, becomes a `PauseError` for this device. */
-export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, request: Promise<T>): Promise<T> {
+export async function pauseRunOnUnifiControllerError<T>({ node, device }: MachineStep, request: Promise<T>): Promise<T> {
   try {
     return await request;
   } catch (error) {

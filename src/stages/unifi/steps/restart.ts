@@ -12,11 +12,11 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Host } from '../../../ports/shell.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { getStepLimits } from '../../../engine/steps/step-limits.ts';
+import { getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
 import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
-import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
+import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiControllerError } from './device-access.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -69,7 +69,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
   },
   pollMs,
   remember: async (step, context) => {
-    const { device, devices } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
+    const { device, devices } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
     const reportedAtS = device.condition.is === 'up' ? device.startedAtS : undefined;
     const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : reportedAtS;
     if (startedAtS === undefined) throw new UnreadableStateError('the device does not report its uptime');
@@ -90,11 +90,11 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
     if (!begun.has(step.id)) {
       // This run was resumed, and proxroll may have sent the command just before it was interrupted.
-      const { device } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
+      const { device } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
       if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
     }
-    const { controller, device, id } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
+    const { controller, device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
     if (hasRestarted(device, before)) return;
     if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
       throw new PauseError('plan.moved', {
@@ -106,7 +106,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     const { seenAtS = 0 } = device;
     try {
-      await pauseIfControllerRefuses(
+      await pauseRunOnUnifiControllerError(
         step,
         id.version === undefined ? requestDeviceRestart(controller, device) : requestFirmwareUpgrade(controller, device),
       );
@@ -154,7 +154,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       });
     return { yes: true, ...(id.version === undefined ? {} : { detail: `with ${id.version}` }) };
   },
-  onTimeout: pauseOnTimeout(
+  onTimeout: createPauseOnTimeoutHandler(
     'reboot.deadline',
     (node) => `${node} has not come back from its restart`,
     'check the status lights and cabling of the device',
@@ -164,7 +164,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
 /** Restarts the device over SSH, unless its boot time shows that it has restarted in the meantime. */
 async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
-  const { device, id } = await pauseIfControllerRefuses(step, fetchUnifiDeviceSnapshot(step, context));
+  const { device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
   try {
     const { host, startedAtS } = await connectOverSsh(step, device, context);
     if (tried.has(step.id) || startedAtS > before.startedAtS + bootTimeToleranceS) return;
@@ -229,7 +229,7 @@ async function waitForCommandOutcome(
   context: RunContext,
 ): Promise<boolean> {
   const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + getStepLimits(restartUnifiDeviceHandler.traits, context.runtime.config).deadlineMs;
+  const untilMs = clock.elapsed() + getStepTimeoutAndRetryLimits(restartUnifiDeviceHandler.traits, context.runtime.config).deadlineMs;
   for (;;) {
     try {
       const { device, id } = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));

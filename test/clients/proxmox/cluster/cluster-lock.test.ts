@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { CommandFailedError } from '../../../../src/clients/core/command.ts';
 import {
   expireStaleClusterLock,
-  lockHolderQuery,
+  clusterLockHolderQuery,
   refreshClusterLock,
   removeClusterLock,
   createClusterLock,
-  writeLockHolder,
+  writeClusterLockHolderFile,
 } from '../../../../src/clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../../../src/clients/core/query.ts';
 import type { CommandResult, Shell } from '../../../../src/ports/shell.ts';
@@ -41,14 +41,14 @@ test('giving back a lock that is gone is no error', async () => {
 });
 
 test('the holder is read as it was written, and nobody is free', async () => {
-  const [written] = await commandsOf((own) => writeLockHolder(own, holder));
-  assert.deepEqual(parsed(lockHolderQuery, written?.stdin ?? ''), holder);
-  assert.deepEqual(await tryQuery(at(failed('cat: No such file or directory')), lockHolderQuery), { known: true, value: 'free' });
-  assert.equal((await tryQuery(at(failed('cat: Transport endpoint is not connected')), lockHolderQuery)).known, false);
+  const [written] = await commandsOf((own) => writeClusterLockHolderFile(own, holder));
+  assert.deepEqual(parsed(clusterLockHolderQuery, written?.stdin ?? ''), holder);
+  assert.deepEqual(await tryQuery(at(failed('cat: No such file or directory')), clusterLockHolderQuery), { known: true, value: 'free' });
+  assert.equal((await tryQuery(at(failed('cat: Transport endpoint is not connected')), clusterLockHolderQuery)).known, false);
 });
 
 test('a holder file that holds half is refused', () =>
-  assertUnparsable(() => parsed(lockHolderQuery, '{"node":"pve2"}'), {
+  assertUnparsable(() => parsed(clusterLockHolderQuery, '{"node":"pve2"}'), {
     command: 'cat /etc/pve/priv/proxroll-holder.json',
     field: /^run$/,
   }));

@@ -32,12 +32,12 @@ import {
   certificateFileQuery,
   deleteUnusedKeyFiles,
   inspectSigningRequest,
-  saveNextCertificate,
+  savePendingCertificate,
   privateKeyQuery,
   pendingPublicKeyQuery,
   createKeyAndSigningRequest,
   restorePreviousKeyPair,
-  installNextKeyPair,
+  installPendingKeyPair,
   type TlsKeyPairPaths,
 } from '../../../../src/stages/certificates/clients/key-files.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
@@ -76,7 +76,7 @@ async function renewed(files: TlsKeyPairPaths): Promise<IssuedCertificate> {
     findCertificateProblems({ certificate: issued.certificate, publicKey }, { names, root: issued.root, nowMs: Date.now() }),
     [],
   );
-  await saveNextCertificate(at, files, issued.certificate);
+  await savePendingCertificate(at, files, issued.certificate);
   return issued;
 }
 
@@ -87,7 +87,7 @@ test('installs a new key pair with the old file mode, and restores the old pair'
   chmodSync(files.key, 0o640);
   const { certificate } = await renewed(files);
   assert.equal(readFileSync(files.certificate, 'utf8'), 'old certificate');
-  for (const _again of [1, 2]) await installNextKeyPair(at, files);
+  for (const _again of [1, 2]) await installPendingKeyPair(at, files);
   assert.equal(await runQuery(at, certificateFileQuery(files, 'now')), certificate);
   assert.equal(findKeyPairProblem((await runQuery(at, privateKeyQuery(files, 'now'))) ?? '', certificate), undefined);
   assert.equal(statSync(files.key).mode & 0o777, 0o640);
@@ -108,7 +108,7 @@ test('overwrites a symlinked or open file in place', async () => {
   symlinkSync('real.crt', files.certificate);
   const { ino } = statSync(files.key);
   const { certificate } = await renewed(files);
-  await installNextKeyPair(at, files);
+  await installPendingKeyPair(at, files);
   assert.deepEqual([readFileSync(real, 'utf8'), statSync(files.key).ino], [certificate, ino]);
   await restorePreviousKeyPair(at, files);
   assert.deepEqual(
@@ -130,8 +130,8 @@ test('does not follow links that a service user planted next to a key', async ()
   link('.web.key.proxroll-next');
   const { certificate } = await sign(await createKeyAndSigningRequest(at, files, names));
   for (const name of ['.web.crt.proxroll-next', '.web.crt.proxroll-before.as', '.web.key.proxroll-before.as']) link(name);
-  await saveNextCertificate(at, files, certificate);
-  await installNextKeyPair(at, files);
+  await savePendingCertificate(at, files, certificate);
+  await installPendingKeyPair(at, files);
   assert.deepEqual([readFileSync(files.certificate, 'utf8'), readFileSync(other, 'utf8')], [certificate, 'old']);
   await restorePreviousKeyPair(at, files);
   assert.deepEqual([readFileSync(files.certificate, 'utf8'), readFileSync(other, 'utf8')], ['old', 'old']);
@@ -151,10 +151,10 @@ test(
     lchownSync(between, 65534, 65534);
     const { certificate } = await renewed(files);
     const isRefused = (error: unknown) => error instanceof CommandFailedError && error.message.includes(`chown -h root: ${folder}/between`);
-    await assert.rejects(installNextKeyPair(at, files), isRefused);
+    await assert.rejects(installPendingKeyPair(at, files), isRefused);
     assert.equal(readFileSync(other, 'utf8'), 'old');
     chownSync(other, 65534, 65534);
-    await installNextKeyPair(at, files);
+    await installPendingKeyPair(at, files);
     assert.equal(readFileSync(other, 'utf8'), certificate);
 
     const kept = join(folder, '.web.key.proxroll-before');
@@ -170,7 +170,7 @@ test(
 test('gives a new key to the configured owner', { skip: process.getuid?.() !== 0 && 'only root gives files away' }, async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key'), owner: 'nobody' };
   await renewed(files);
-  await installNextKeyPair(at, files);
+  await installPendingKeyPair(at, files);
   const { uid, mode } = statSync(files.key);
   assert.deepEqual([uid, mode & 0o777], [Number(execFileSync('id', ['-u', 'nobody'], { encoding: 'utf8' })), 0o600]);
   rmSync(folder, { recursive: true });
@@ -179,7 +179,7 @@ test('gives a new key to the configured owner', { skip: process.getuid?.() !== 0
 test('writes a combined file with the certificate first and private permissions', async () => {
   const files = { certificate: join(folder, 'mail.pem'), key: join(folder, 'mail.pem') };
   const { certificate } = await renewed(files);
-  await installNextKeyPair(at, files);
+  await installPendingKeyPair(at, files);
   await deleteUnusedKeyFiles(at, files);
   const text = readFileSync(files.key, 'utf8');
   assert.ok(text.startsWith(certificate));

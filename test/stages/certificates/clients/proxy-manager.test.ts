@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ProxyManagerClient } from '../../../../src/stages/certificates/clients/proxy-manager.ts';
 import { WebServiceError } from '../../../../src/clients/core/web-service.ts';
-import type { Http, HttpResponse, HttpRequest } from '../../../../src/ports/http.ts';
+import type { HttpClient, HttpResponse, HttpRequest } from '../../../../src/ports/http.ts';
 import { simulatedProxyManagerAccount, SimProxyManager } from '../../../../sim/services/proxy-manager.ts';
 import { SeededRandom } from '../../../../sim/runtime/random.ts';
 import { VirtualClock } from '../../../../sim/runtime/virtual-clock.ts';
@@ -32,7 +32,7 @@ function exchange(name: string): Exchange {
 }
 
 /** Returns the recorded responses in order and collects the requests. */
-function replay(...names: readonly string[]): { readonly http: Http; readonly sent: HttpRequest[] } {
+function replay(...names: readonly string[]): { readonly http: HttpClient; readonly sent: HttpRequest[] } {
   const [sent, left]: [HttpRequest[], string[]] = [[], [...names]];
   return {
     sent,
@@ -50,7 +50,7 @@ function replay(...names: readonly string[]): { readonly http: Http; readonly se
 
 const account = (): PasswordCredentials => ({ user: 'admin@home.arpa', password: 'invented-pass-1' });
 
-function managerOf({ http }: { readonly http: Http }): ProxyManagerClient {
+function managerOf({ http }: { readonly http: HttpClient }): ProxyManagerClient {
   return new ProxyManagerClient('http://192.0.2.12:81', account(), http);
 }
 
@@ -141,7 +141,7 @@ test('the simulator responds like the real server', async () => {
     certificates: { home: { names: ['app.home.arpa'] } },
     hosts: { 'app.home.arpa': 'home' },
   });
-  const http: Http = { send: (request) => Promise.resolve(simulated.answer(request)) };
+  const http: HttpClient = { send: (request) => Promise.resolve(simulated.answer(request)) };
   const manager = new ProxyManagerClient('http://192.0.2.12:81', { ...simulatedProxyManagerAccount }, http);
   const [entry] = await manager.listCertificates();
   assert.deepEqual(entry?.hosts, [{ kind: 'proxy_hosts', id: 1, names: ['app.home.arpa'], served: true }]);

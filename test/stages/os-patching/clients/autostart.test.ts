@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   mountsExpectedAfterBootQuery,
-  processServicesQuery,
+  systemdServiceByProcessQuery,
   autostartContainersQuery,
   getContainerServiceName,
 } from '../../../../src/stages/os-patching/clients/autostart.ts';
@@ -18,7 +18,7 @@ test('finds the service of a process in every cgroup format', () => {
     '    802       1 0::/user.slice/user-1000.slice/user@1000.service/app.slice/shop.service',
     '    803       2 -',
   ];
-  const found = parsed(processServicesQuery, `${lines.join('\n')}\n`);
+  const found = parsed(systemdServiceByProcessQuery, `${lines.join('\n')}\n`);
   assert.deepEqual(
     found.map(({ service }) => service),
     [undefined, 'ssh.service', 'getty@tty1.service', undefined, undefined, undefined],

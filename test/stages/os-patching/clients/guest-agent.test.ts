@@ -5,7 +5,7 @@ import {
   guestAgentInstalledQuery,
   guestAgentSettingQuery,
   isGuestAgentEnabled,
-  withGuestAgentEnabled,
+  buildEnabledGuestAgentOption,
 } from '../../../../src/stages/os-patching/clients/guest-agent.ts';
 import { parsed } from '../../../clients/command-results.ts';
 
@@ -20,7 +20,7 @@ const cases: readonly (readonly [before: string | undefined, isOn: boolean, afte
 ];
 for (const [before, isOn, after] of cases)
   test(`agent: ${before ?? 'missing'} is ${isOn ? 'on' : 'off'}, and ${after} once it is on`, () => {
-    assert.deepEqual([isGuestAgentEnabled(before), withGuestAgentEnabled(before)], [isOn, after]);
+    assert.deepEqual([isGuestAgentEnabled(before), buildEnabledGuestAgentOption(before)], [isOn, after]);
   });
 
 test('preserves the other agent options', () => {
@@ -29,8 +29,8 @@ test('preserves the other agent options', () => {
     const others = ['type=isa', 'type=virtio', 'freeze-fs-on-backup=0', 'fstrim_cloned_disks=1'].filter(() => chance.chance(0.5));
     const main = chance.pick(['0', 'enabled=0', 'enabled=off', 'no', '']);
     const before = [...(main === '' ? [] : [main]), ...others].join(',');
-    assert.equal(withGuestAgentEnabled(before), ['1', ...others].join(','), before);
-    assert.ok(!isGuestAgentEnabled(before) && isGuestAgentEnabled(withGuestAgentEnabled(before)), before);
+    assert.equal(buildEnabledGuestAgentOption(before), ['1', ...others].join(','), before);
+    assert.ok(!isGuestAgentEnabled(before) && isGuestAgentEnabled(buildEnabledGuestAgentOption(before)), before);
   }
 });
 

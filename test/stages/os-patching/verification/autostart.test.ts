@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listAutostartedItems, listFailedEnabledUnits, type AutostartFacts } from '../../../../src/stages/os-patching/clients/autostart.ts';
+import {
+  listAutostartedItems,
+  listFailedEnabledUnits,
+  type BootAutostartInventory,
+} from '../../../../src/stages/os-patching/clients/autostart.ts';
 
-const nothing: AutostartFacts = {
+const nothing: BootAutostartInventory = {
   enabled: ['nginx.service', 'ssh.service', 'docker.service', 'cron.service', 'unifi.service'],
   listeners: [],
   owners: [],
@@ -13,7 +17,7 @@ const nothing: AutostartFacts = {
   isSwarmAlone: false,
 };
 
-const ports: readonly (readonly [whose: string, owner: AutostartFacts['owners'][number], comesBack: boolean])[] = [
+const ports: readonly (readonly [whose: string, owner: BootAutostartInventory['owners'][number], comesBack: boolean])[] = [
   ['a service', { pid: 7, parent: 1, service: 'nginx.service' }, true],
   ['the child of a service', { pid: 7, parent: 6, service: 'unifi.service' }, true],
   ['a socket of systemd', { pid: 1, parent: 0 }, true],

@@ -7,7 +7,10 @@ import {
 } from '../../../../src/stages/pve/clients/migration-preconditions.ts';
 import { gib } from '../../../../src/model/text/format.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
-import { listMigrationObjections, type MigrationObjections } from '../../../../src/stages/pve/placement/preconditions.ts';
+import {
+  listMigrationPreconditionFailures,
+  type MigrationPreconditionFailures,
+} from '../../../../src/stages/pve/placement/preconditions.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { EvacuationMethod } from '../../../../src/model/guests/evacuation-method.ts';
 import { guest, clusterState, takenAtMs, volume } from '../../../builders.ts';
@@ -18,7 +21,7 @@ const vm = migrationPreconditionsQuery('pve1', 'qemu', 100);
 const recorded = (name: string, kind: 'qemu' | 'lxc' = 'qemu'): MigrationPreconditionsResult =>
   migrationPreconditionsQuery('pve1', kind, 100).parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 
-const nothing: MigrationObjections = { everywhere: [], byNode: {} };
+const nothing: MigrationPreconditionFailures = { everywhere: [], byNode: {} };
 const usual = clusterState();
 const onTwo = guest(104, { node: 'pve2' });
 const replicated = guest(104, {
@@ -33,7 +36,7 @@ const judged: readonly (readonly [
   obligation: string,
   capture: string,
   method: EvacuationMethod,
-  objections: Partial<MigrationObjections>,
+  objections: Partial<MigrationPreconditionFailures>,
   who?: GuestFacts,
 ])[] = [
   ['a VM on shared storage may go anywhere', 'migrate-precond-100-running', 'live-migration', {}],
@@ -84,13 +87,16 @@ for (const [obligation, capture, method, expected, who = guest(100)] of judged)
   test(obligation, () => {
     const objections = recorded(capture);
     assert.ok(objections.kind === 'said');
-    assert.deepEqual(listMigrationObjections(who, method, objections.preconditions, usual, {}), { ...nothing, ...expected });
+    assert.deepEqual(listMigrationPreconditionFailures(who, method, objections.preconditions, usual, {}), { ...nothing, ...expected });
   });
 
 test('allows a container on any node without an objection', () => {
   const objections = recorded('pvesh-lxc-migrate-precond', 'lxc');
   assert.ok(objections.kind === 'said');
-  assert.deepEqual(listMigrationObjections(guest(200, { kind: 'lxc' }), 'restart-migration', objections.preconditions, usual, {}), nothing);
+  assert.deepEqual(
+    listMigrationPreconditionFailures(guest(200, { kind: 'lxc' }), 'restart-migration', objections.preconditions, usual, {}),
+    nothing,
+  );
 });
 
 test('returns distinct results for a locked guest and for one on another node', () => {
@@ -103,7 +109,7 @@ const responseCases: readonly (readonly [
   obligation: string,
   answer: object,
   method: EvacuationMethod,
-  objections: Partial<MigrationObjections>,
+  objections: Partial<MigrationPreconditionFailures>,
 ])[] = [
   [
     'a node that is not among the allowed ones is refused though nothing is named',
@@ -162,7 +168,10 @@ for (const [obligation, answer, method, expected] of responseCases)
   test(obligation, () => {
     const objections = parsed(vm, JSON.stringify(answer));
     assert.ok(objections.kind === 'said');
-    assert.deepEqual(listMigrationObjections(guest(100), method, objections.preconditions, usual, {}), { ...nothing, ...expected });
+    assert.deepEqual(listMigrationPreconditionFailures(guest(100), method, objections.preconditions, usual, {}), {
+      ...nothing,
+      ...expected,
+    });
   });
 
 test('rejects a response that is not an object', () =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rebootGuardScript, startRebootGuard } from '../../../../src/stages/pve/clients/reboot-guard.ts';
+import { rebootAlertTimerScript, startRebootAlertTimer } from '../../../../src/stages/pve/clients/reboot-guard.ts';
 import { ShellError, type ShellCommand, type Shell } from '../../../../src/ports/shell.ts';
 
 const guard = { run: '20261122-0400-3fa9', node: 'pve1', afterS: 60, haMaintenance: true, noout: false };
@@ -9,7 +9,7 @@ const guard = { run: '20261122-0400-3fa9', node: 'pve1', afterS: 60, haMaintenan
 function oldSudo(): { readonly shell: Shell; readonly started: ShellCommand[] } {
   const started: ShellCommand[] = [];
   const run: Shell['run'] = ({ name }, command) => {
-    if (command.argv.includes(rebootGuardScript))
+    if (command.argv.includes(rebootAlertTimerScript))
       return Promise.reject(new ShellError('login', name, command.argv, 'sudo does not let ops run it'));
     started.push(command);
     return Promise.resolve({ exitCode: 0, stdout: '', stderr: '', tookMs: 1 });
@@ -19,7 +19,7 @@ function oldSudo(): { readonly shell: Shell; readonly started: ShellCommand[] } 
 
 test('falls back to the guard of 0.2.0 if sudo allows only that one', async () => {
   const { shell, started } = oldSudo();
-  await startRebootGuard({ shell, host: { name: 'pve2', own: false } }, guard);
+  await startRebootAlertTimer({ shell, host: { name: 'pve2', own: false } }, guard);
   assert.equal(started.length, 1);
   const words: readonly string[] = started[0]?.argv ?? [];
   assert.ok(words.includes('--unit=proxroll-guard-20261122-0400-3fa9'));

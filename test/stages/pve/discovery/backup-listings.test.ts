@@ -4,7 +4,7 @@ import { knownValue, unknownValue } from '../../../../src/model/query-result.ts'
 import type { ClusterState, StorageFacts } from '../../../../src/model/cluster/cluster-state.ts';
 import type { Ports } from '../../../../src/ports/ports.ts';
 import type { Shell } from '../../../../src/ports/shell.ts';
-import { addBackupListings } from '../../../../src/stages/pve/discovery/backup-listings.ts';
+import { addStoredBackupsToClusterState } from '../../../../src/stages/pve/discovery/backup-listings.ts';
 import { config, guest, node, clusterState, storage } from '../../../builders.ts';
 
 const nowS = Math.floor(clusterState().takenAtMs / 1000);
@@ -30,7 +30,11 @@ async function list(newest: string, ages: Readonly<Record<string, readonly numbe
     const rows = ages[name]?.map((hours) => ({ volid: `${name}:backup/vm/101`, subtype: 'qemu', vmid: 101, ctime: nowS - hours * 3600 }));
     return Promise.resolve({ exitCode: rows === undefined ? 255 : 0, stdout: JSON.stringify(rows) ?? '', stderr: 'timeout', tookMs: 1 });
   };
-  const result = await addBackupListings(now, { ports: { shell: { run } } as Ports, config: config({ backups: { newest } }) }, previous);
+  const result = await addStoredBackupsToClusterState(
+    now,
+    { ports: { shell: { run } } as Ports, config: config({ backups: { newest } }) },
+    previous,
+  );
   const found = result.backupListings?.map(({ backups }) =>
     backups.known ? backups.value.map(({ atMs }) => (nowS - atMs / 1000) / 3600) : backups.why,
   );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
-import { buildNodeBaseline, isAutostartingGuests } from '../../../../src/stages/pve/discovery/node-selectors.ts';
+import { buildNodeHealthBaseline, isAutostartingGuests } from '../../../../src/stages/pve/discovery/node-selectors.ts';
 import { node, clusterState } from '../../../builders.ts';
 
 const cases: readonly [what: string, uptimeS: number, word: string | undefined, starts: boolean][] = [
@@ -33,4 +33,4 @@ function withLinks(configured: ReturnType<typeof knownValue<readonly string[]>> 
 }
 for (const [what, configured, missed] of named)
   test(`reports missing interfaces after a boot when the configuration of the node ${what}`, () =>
-    assert.deepEqual(buildNodeBaseline('pve1', withLinks(configured)).links, missed));
+    assert.deepEqual(buildNodeHealthBaseline('pve1', withLinks(configured)).links, missed));

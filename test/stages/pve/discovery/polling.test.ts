@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  classifyWhatGuestPollAwaits,
+  getGuestPollWaitReason,
   isGuestPollDue,
   recordGuestPoll,
   initialGuestPollState,
@@ -45,10 +45,10 @@ test('polls on changes instead of on a timer while waiting only for the HA manag
 
 test('polls for guests that could be moved, and waits only for the HA manager once just its guests remain', () => {
   const cases = [
-    classifyWhatGuestPollAwaits(0, true, false),
-    classifyWhatGuestPollAwaits(1, true, true),
-    classifyWhatGuestPollAwaits(1, true, false),
-    classifyWhatGuestPollAwaits(0, false, true),
+    getGuestPollWaitReason(0, true, false),
+    getGuestPollWaitReason(1, true, true),
+    getGuestPollWaitReason(1, true, false),
+    getGuestPollWaitReason(0, false, true),
   ];
   assert.deepEqual(cases, ['anything', 'anything', 'nothing', 'ha-manager']);
 });

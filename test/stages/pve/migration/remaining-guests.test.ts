@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
 import { config, guest, clusterState } from '../../../builders.ts';
-import { mayEvacuateGuestYet, mayStartGuestYet } from '../../../../src/stages/pve/migration/remaining-guests.ts';
+import { isGuestReadyToEvacuate, isGuestNextInStartOrder } from '../../../../src/stages/pve/migration/remaining-guests.ts';
 
 const stopped = config({ guests: { by_tag: { stop: 'shutdown', dies: 'leave' } } });
 const mover = guest(101);
@@ -23,7 +23,7 @@ const going: readonly (readonly [title: string, left: readonly GuestFacts[], now
 for (const [title, left, now] of going)
   test(title, () =>
     assert.deepEqual(
-      left.filter((one) => mayEvacuateGuestYet(one, left, clusterState(), stopped)).map(({ vmid }) => vmid),
+      left.filter((one) => isGuestReadyToEvacuate(one, left, clusterState(), stopped)).map(({ vmid }) => vmid),
       now,
     ),
   );
@@ -31,9 +31,9 @@ for (const [title, left, now] of going)
 test('starts guests in their start order, and those without one last', () => {
   const all = [last, second, first];
   assert.deepEqual(
-    all.filter((one) => mayStartGuestYet(one, all, clusterState())).map(({ vmid }) => vmid),
+    all.filter((one) => isGuestNextInStartOrder(one, all, clusterState())).map(({ vmid }) => vmid),
     [102],
   );
-  assert.ok(mayStartGuestYet(second, [last, second], clusterState()));
-  assert.ok(!mayStartGuestYet(last, [last, second], clusterState()));
+  assert.ok(isGuestNextInStartOrder(second, [last, second], clusterState()));
+  assert.ok(!isGuestNextInStartOrder(last, [last, second], clusterState()));
 });

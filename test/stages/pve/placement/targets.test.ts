@@ -7,7 +7,7 @@ import {
   getMemoryCapacity,
   placeGuests,
   listMigrationTargets,
-  type PlacementOptions,
+  type MigrationTargetOptions,
 } from '../../../../src/stages/pve/placement/targets.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
@@ -88,7 +88,7 @@ const unknownCapacityCases: readonly [obligation: string, snapshot: ClusterState
 for (const [obligation, where] of unknownCapacityCases)
   test(obligation, () => assert.equal(getMemoryCapacity('pve1', where, noReserve).known, false));
 
-const choices: readonly [obligation: string, snapshot: ClusterState, options: PlacementOptions, node: string][] = [
+const choices: readonly [obligation: string, snapshot: ClusterState, options: MigrationTargetOptions, node: string][] = [
   ['the node with most room is chosen', buildCluster({ pve1: 64, pve2: 32, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve3'],
   ['of equal nodes the first by name is chosen', buildCluster({ pve1: 64, pve2: 64, pve3: 64 }, [vm(101, 'pve1', 8)]), {}, 'pve2'],
   ['an excluded node is not chosen', buildCluster({ pve1: 64, pve2: 64, pve3: 32 }, [vm(101, 'pve1', 8)]), { exclude: ['pve2'] }, 'pve3'],

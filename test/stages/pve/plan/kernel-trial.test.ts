@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostFacts } from '../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
-import { forecastKernelTrial } from '../../../../src/stages/pve/plan/kernel-trial.ts';
+import { predictKernelTrialBoot } from '../../../../src/stages/pve/plan/kernel-trial.ts';
 import { planStepsAfterUpgrade } from '../../../../src/stages/pve/plan/node-steps.ts';
 import { buildNodePlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, emptyPackageSet, hostFacts, node, packageSet, clusterState } from '../../../builders.ts';
@@ -32,7 +32,7 @@ const forecastCases: readonly [obligation: string, facts: Partial<HostFacts>, se
 ];
 for (const [obligation, facts, set, says] of forecastCases)
   test(obligation, () => {
-    const forecast = forecastKernelTrial(hostFacts(facts), set);
+    const forecast = predictKernelTrialBoot(hostFacts(facts), set);
     if (says === undefined) return assert.equal(forecast, undefined);
     if (typeof says === 'string')
       return assert.equal(forecast?.kind === 'trial' ? `${forecast.trial.kernel}, else ${forecast.trial.before}` : forecast?.why, says);

@@ -4,14 +4,14 @@ import { gib } from '../../../../src/model/text/format.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
-import { explainWhyNotPatchedOrMoved, type NotPatchedOrMovedReason } from '../../../../src/stages/pve/plan/why-not.ts';
+import { explainSkippedNodesAndGuests, type SkippedNodeOrGuestExplanation } from '../../../../src/stages/pve/plan/why-not.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, clusterState } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
-function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): readonly NotPatchedOrMovedReason[] | undefined {
+function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): readonly SkippedNodeOrGuestExplanation[] | undefined {
   const policy = config(keys);
-  return explainWhyNotPatchedOrMoved(
+  return explainSkippedNodesAndGuests(
     on,
     { snapshot: seen, findings: runPreflightChecks(seen, policy, { when: 'start' }), plan: buildClusterPlan(seen, policy, []) },
     policy,

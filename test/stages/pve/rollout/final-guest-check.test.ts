@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
-import { listPostRunGuestProblems, listPostRunGuestRemarks } from '../../../../src/model/guests/final-guest-state.ts';
+import { listPostRunGuestProblems, listPostRunGuestNotices } from '../../../../src/model/guests/final-guest-state.ts';
 import type { Plan, PlannedGuestMigration } from '../../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import { renderHtmlReport } from '../../../../src/report/html/html-report.ts';
 import { formatRunReport } from '../../../../src/report/run-report/text-report.ts';
 import { buildRunReport } from '../../../../src/report/run-report/run-report.ts';
-import { listGuestsNotAsPlanned } from '../../../../src/stages/pve/rollout/final-guest-check.ts';
+import { listMisplacedOrStoppedGuests } from '../../../../src/stages/pve/rollout/final-guest-check.ts';
 import type { GuestMove, RunState } from '../../../../src/engine/journal/run-state.ts';
 import { guest } from '../../../builders.ts';
 import { toJournalEntries, track, untilFinished } from '../../../report/run-fixtures.ts';
@@ -91,7 +91,7 @@ for (const [description, state, who, returns, why] of cases)
   test(description, () => {
     const guests = who === undefined ? [] : [who];
     const stopped = new Set(guests.filter(({ status }) => status.known && status.value.kind === 'stopped').map(({ vmid }) => vmid));
-    assert.equal(listGuestsNotAsPlanned(state, guests, stopped, returns)[0]?.why, why);
+    assert.equal(listMisplacedOrStoppedGuests(state, guests, stopped, returns)[0]?.why, why);
   });
 
 const after = {
@@ -107,7 +107,7 @@ test('treats a placement by the HA manager as informational, whatever its wordin
   const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
   const state = { elsewhere: [guest], oldQemu: [] };
   assert.deepEqual(listPostRunGuestProblems(state, []), []);
-  assert.deepEqual(listPostRunGuestRemarks(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
+  assert.deepEqual(listPostRunGuestNotices(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
 });
 
 test('separates problems from remarks', () => {
@@ -115,7 +115,7 @@ test('separates problems from remarks', () => {
     'vm 101 (web) is on pve2 and not on pve1: pve1: it is on hold',
     'some guests could not be checked: pve4: no route',
   ]);
-  assert.deepEqual(listPostRunGuestRemarks(after), [
+  assert.deepEqual(listPostRunGuestNotices(after), [
     'vm 102 (db) is on pve3 and not on pve2: the HA manager has it there',
     'still on the old QEMU: vm 103 (mail) on pve3',
   ]);

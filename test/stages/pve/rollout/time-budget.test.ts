@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { JournalEntry } from '../../../../src/model/run/event.ts';
 import type { RunState } from '../../../../src/engine/journal/run-state.ts';
 import { replayJournalEntries } from '../../../../src/engine/journal/run-state-reducer.ts';
-import { estimateNodeTurnDurations } from '../../../../src/stages/pve/rollout/time-budget.ts';
+import { estimateNodePatchPhaseDurations } from '../../../../src/stages/pve/rollout/time-budget.ts';
 import { presetWorlds } from '../../../../sim/world/presets.ts';
 import { simulateRunForReport } from '../../../report/simulated-run.ts';
 
@@ -29,13 +29,13 @@ const begun = replayJournalEntries(
 );
 const minutes = (what: RegExp, earlier: readonly RunState[]) => {
   assert.ok(begun !== undefined);
-  const part = estimateNodeTurnDurations(begun, 'pve2', earlier).find((one) => what.test(one.what));
+  const part = estimateNodePatchPhaseDurations(begun, 'pve2', earlier).find((one) => what.test(one.what));
   return part === undefined ? undefined : Math.round(part.ms / 60_000);
 };
 
 test('assumes half an hour for a node that was never patched', () => {
   assert.ok(begun !== undefined);
-  assert.deepEqual(estimateNodeTurnDurations(begun, 'pve2', []), [{ what: 'default estimate', ms: 30 * 60_000 }]);
+  assert.deepEqual(estimateNodePatchPhaseDurations(begun, 'pve2', []), [{ what: 'default estimate', ms: 30 * 60_000 }]);
 });
 
 test('uses the 95th percentile of the boot times of the node itself', () => {
@@ -50,7 +50,9 @@ test('does not let one slow upgrade set the estimate', () => {
 
 test('estimates migration time from the memory to move', () => {
   const parts =
-    begun === undefined ? [] : estimateNodeTurnDurations(begun, 'pve2', [withStep('drain', 8), withStep('drain', 8), withStep('drain', 8)]);
+    begun === undefined
+      ? []
+      : estimateNodePatchPhaseDurations(begun, 'pve2', [withStep('drain', 8), withStep('drain', 8), withStep('drain', 8)]);
   const moving = parts.find(({ what }) => /^moving \d+ GiB of guests$/.test(what));
   assert.ok(moving !== undefined, parts.map(({ what }) => what).join());
   assert.ok(moving.ms >= 8 * 60_000, `${moving.ms}`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../../src/config/schema.ts';
 import { startOrResumeRun } from '../../../../src/engine/lifecycle/start-or-resume.ts';
-import { allStages } from '../../../../src/stages/index.ts';
+import { patchRunStages } from '../../../../src/stages/index.ts';
 import { SimAgent } from '../../../../sim/runtime/agent.ts';
 import type { SimDisk } from '../../../../sim/runtime/store.ts';
 import type { World } from '../../../../sim/world/world.ts';
@@ -23,7 +23,7 @@ test('uses quick boots from the second run on, until one fails', async () => {
       isOver: (outcome) => (outcome as { readonly kind: string }).kind !== 'leaving',
       main: (ports) =>
         startOrResumeRun(
-          { ports, config: configSchema.parse({ upgrade: 'none', reboot_by: 'quick' }), version: '0.1.0', stages: allStages },
+          { ports, config: configSchema.parse({ upgrade: 'none', reboot_by: 'quick' }), version: '0.1.0', stages: patchRunStages },
           {
             only: [],
             trigger: { kind: 'operator' },

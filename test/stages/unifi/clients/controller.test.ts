@@ -12,7 +12,7 @@ import { UnifiController } from '../../../../src/stages/unifi/clients/controller
 import {
   assertUnifiSiteWritable,
   fetchUnifiDevices,
-  fetchLastControllerBackupMs,
+  fetchLastControllerBackupTimeMs,
   createControllerBackup,
   requestDeviceRestart,
   fetchWiredClients,
@@ -77,9 +77,9 @@ test('logs in once over real HTTPS, and again when the session expires', async (
       ],
     );
     assert.equal(wired[0]?.at, mac);
-    assert.ok(Date.now() - ((await fetchLastControllerBackupMs(controller)) ?? 0) > 29 * 3_600_000);
+    assert.ok(Date.now() - ((await fetchLastControllerBackupTimeMs(controller)) ?? 0) > 29 * 3_600_000);
     await createControllerBackup(controller);
-    assert.ok(Date.now() - ((await fetchLastControllerBackupMs(controller)) ?? 0) > 29 * 3_600_000, 'one made on order is in no list');
+    assert.ok(Date.now() - ((await fetchLastControllerBackupTimeMs(controller)) ?? 0) > 29 * 3_600_000, 'one made on order is in no list');
     await requestDeviceRestart(controller, { mac, kind: 'switch' });
     assert.equal(asked.get('/api/auth/login'), 1);
     forget();

@@ -4,13 +4,13 @@ import type { CephFacts } from '../../../../model/cluster/ceph.ts';
 import { compareVersions } from '../../../../model/packages/version.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import {
-  buildUnreadableFactFinding,
-  getDrainObstacleSeverity,
+  buildReadFailureFinding,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
   type ReachableNode,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 /**
@@ -81,14 +81,14 @@ const harmlessFlags: readonly string[] = ['noout', 'noscrub', 'nodeep-scrub', 'n
 
 export const checkCeph: PreflightCheck = (context) => {
   const { ceph } = context.cluster;
-  if (!ceph.known) return buildUnreadableFactFinding('cluster', 'the health of Ceph is unknown', ceph.why);
+  if (!ceph.known) return buildReadFailureFinding('cluster', 'the health of Ceph is unknown', ceph.why);
   return ceph.value.kind === 'absent' ? [] : checkCephHealth(ceph.value, context);
 };
 
 type PresentCeph = CephFacts & { readonly kind: 'present' };
 
-function checkCephHealth(ceph: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
-  const findings: FindingDraft[] = [];
+function checkCephHealth(ceph: PresentCeph, context: PreflightContext): readonly FindingWithoutCheckName[] {
+  const findings: FindingWithoutCheckName[] = [];
   const addBlocker = (what: string, seen: string, next: string): void =>
     void findings.push({ severity: 'blocker', subject: 'cluster', what, seen, next });
   const isInError = ceph.health === 'HEALTH_ERR' && !hasOnlyErrorsClearedByPatching(ceph);
@@ -99,7 +99,7 @@ function checkCephHealth(ceph: PresentCeph, context: PreflightContext): readonly
       'see ceph health detail, and fix the error before any node reboots',
     );
   else if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(ceph.health))
-    findings.push(buildUnreadableFactFinding('cluster', 'the health of Ceph is unknown', `unrecognised health status: ${ceph.health}`));
+    findings.push(buildReadFailureFinding('cluster', 'the health of Ceph is unknown', `unrecognised health status: ${ceph.health}`));
   if (ceph.osdsUp < ceph.osds)
     addBlocker(
       `${pluralize(ceph.osds - ceph.osdsUp, 'OSD')} of Ceph ${ceph.osds - ceph.osdsUp === 1 ? 'is' : 'are'} down`,
@@ -166,7 +166,7 @@ function listBlockingFlags({ flags = [] }: PresentCeph): readonly string[] {
  * OSDs are matched to nodes by their host bucket in the CRUSH tree, which normally has the node's name. OSDs in a bucket with another name
  * may belong to this node, and the run would not check whether they can be stopped.
  */
-function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
+function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: PreflightContext): readonly FindingWithoutCheckName[] {
   const nodes = context.cluster.nodes.map(({ name }) => name);
   const unmatchedHosts = Object.entries(osdsByHost).flatMap(([host, osds]) => (osds.length > 0 && !nodes.includes(host) ? [host] : []));
   if (unmatchedHosts.length === 0) return [];
@@ -178,12 +178,7 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: Prefligh
       : unmatchedHosts;
     if (candidates.length === 0) return [];
     const seen = `the CRUSH tree has OSDs under ${formatList(candidates)}, which is not a node of this cluster${hasOwnOsds ? '' : `, and none under ${name}`}`;
-    return buildUnreadableFactFinding(
-      name,
-      `cannot tell which OSDs are on ${name}`,
-      seen,
-      context.willEvacuate(name) ? 'unknown' : 'warning',
-    );
+    return buildReadFailureFinding(name, `cannot tell which OSDs are on ${name}`, seen, context.willEvacuate(name) ? 'unknown' : 'warning');
   });
 }
 
@@ -191,10 +186,10 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: Prefligh
  * Checks that Ceph keeps its monitor quorum and a manager while a node is down. Ceph stops without that quorum, and its health cannot be
  * read without a manager.
  */
-function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: PreflightContext): readonly FindingDraft[] {
-  return context.checkedNodes.flatMap(({ name }): readonly FindingDraft[] => {
-    const toFinding = (what: string, seen: string, next: string): FindingDraft => ({
-      severity: getDrainObstacleSeverity(name, context),
+function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: PreflightContext): readonly FindingWithoutCheckName[] {
+  return context.checkedNodes.flatMap(({ name }): readonly FindingWithoutCheckName[] => {
+    const toFinding = (what: string, seen: string, next: string): FindingWithoutCheckName => ({
+      severity: getSeverityOfDrainProblem(name, context),
       subject: name,
       what,
       seen,
@@ -228,7 +223,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Pre
  * Reports outdated daemons that this run will not upgrade and restart. All Ceph packages on a node come from one repository, so the version
  * of ceph-common stands for all of them. The check runs only at the start, because the run itself makes the versions differ.
  */
-function checkOutdatedDaemons(ceph: PresentCeph, context: PreflightContext): CheckResult {
+function checkOutdatedDaemons(ceph: PresentCeph, context: PreflightContext): PreflightCheckFindings {
   if (!ceph.checks.includes('DAEMON_OLD_VERSION') || context.scope.when !== 'start') return [];
   const hosts = context.allHosts.filter(({ node }) => runsCephDaemon(node, ceph)).map((host) => forecastCephVersion(host, context));
   const newest = hosts.map(({ version }) => version).reduce((a, b) => (compareVersions(a, b) < 0 ? b : a), '');

@@ -8,7 +8,7 @@ import type { Config } from '../../../../config/schema.ts';
 import { needsEvacuation } from '../../../../model/guests/guest.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import type { PreflightCheck, PreflightScope, FindingDraft, CheckResult } from '../check-context.ts';
+import type { PreflightCheck, PreflightScope, FindingWithoutCheckName, PreflightCheckFindings } from '../check-context.ts';
 
 export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, config, scope }) => {
   const nodes = cluster.nodes.map((node) => node.name);
@@ -48,7 +48,7 @@ export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, co
 };
 
 /** Reports guest policies whose VMID does not exist in the cluster, because the VMID may be mistyped. */
-function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, scope: PreflightScope): readonly FindingDraft[] {
+function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, scope: PreflightScope): readonly FindingWithoutCheckName[] {
   if (!guests.known) return [];
   const existingVmids = new Set(guests.value.map((guest) => String(guest.vmid)));
   return Object.keys(config.guests.by_vmid)
@@ -70,7 +70,7 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
 const defaultReservePercent = 10;
 
 /** Reports a memory reserve so large that no node could accept even the smallest guest, so no node could ever be drained. */
-function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult {
+function checkMemoryReserve(cluster: ClusterState, config: Config): PreflightCheckFindings {
   const { nodes, guests } = cluster;
   if (!guests.known || nodes.length < 2) return [];
   const sizes = guests.value.flatMap((guest) =>
@@ -94,7 +94,7 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult 
   };
 }
 
-function describeUnknownName(key: string, keyLabel: string, missing: string, seen: string): FindingDraft {
+function describeUnknownName(key: string, keyLabel: string, missing: string, seen: string): FindingWithoutCheckName {
   return {
     severity: 'blocker',
     subject: 'cluster',

@@ -2,11 +2,11 @@
 import { extractPveVersion } from '../../../../model/guests/migration-obstacles.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
 import {
-  buildUnreadableFactFinding,
+  buildReadFailureFinding,
   type PreflightCheck,
-  type FindingDraft,
+  type FindingWithoutCheckName,
   type PreflightContext,
-  type CheckResult,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 import { formatList, formatDuration } from '../../../../model/text/format.ts';
 import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
@@ -16,9 +16,7 @@ const minSupportedMajor = 8;
 /** Requires Proxmox VE 8 or newer and the same major release on all nodes, because proxroll does not upgrade across releases. */
 export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => {
   const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.pveVersion.known
-      ? []
-      : [buildUnreadableFactFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
+    facts.pveVersion.known ? [] : [buildReadFailureFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
   );
   const versions = allHosts.flatMap(({ node, facts }) =>
     facts.pveVersion.known ? [{ node, version: extractPveVersion(facts.pveVersion.value) }] : [],
@@ -26,7 +24,7 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
   const unparsable = versions
     .filter(({ version }) => getMajorVersion(version) === undefined)
     .map(({ node, version }) =>
-      buildUnreadableFactFinding(node, `the version of Proxmox VE on ${node} is unknown`, `unrecognised version: ${version}`),
+      buildReadFailureFinding(node, `the version of Proxmox VE on ${node} is unknown`, `unrecognised version: ${version}`),
     );
   const unsupported = versions
     .filter(({ version }) => (getMajorVersion(version) ?? minSupportedMajor) < minSupportedMajor)
@@ -56,7 +54,7 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
   return [...unreadable, ...unparsable, ...unsupported];
 };
 
-function describeUnsupportedVersion({ node, version }: { readonly node: string; readonly version: string }): FindingDraft {
+function describeUnsupportedVersion({ node, version }: { readonly node: string; readonly version: string }): FindingWithoutCheckName {
   return {
     severity: 'blocker',
     subject: node,
@@ -67,10 +65,10 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
 }
 
 /** Checks that the nodes' clocks agree, because the HA manager and Ceph depend on them. */
-export const checkClocks: PreflightCheck = (context) => {
+export const checkNodeClocksInSync: PreflightCheck = (context) => {
   const { hosts, allHosts } = context;
   const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.clockOffsetMs.known ? [] : [buildUnreadableFactFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
+    facts.clockOffsetMs.known ? [] : [buildReadFailureFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
   );
   const unsynchronised = allHosts.filter(({ facts }) => !facts.clockSynchronised.known || !facts.clockSynchronised.value);
   return [
@@ -88,7 +86,7 @@ export const checkClocks: PreflightCheck = (context) => {
   ].flat();
 };
 
-function checkClockOffset({ allHosts, config, cluster }: PreflightContext): CheckResult {
+function checkClockOffset({ allHosts, config, cluster }: PreflightContext): PreflightCheckFindings {
   if (cluster.membership.kind === 'lone') return [];
   const offsets = allHosts
     .flatMap(({ node, facts }) => (facts.clockOffsetMs.known ? [{ node, ms: facts.clockOffsetMs.value }] : []))
@@ -125,12 +123,17 @@ export const checkCorosyncConfig: PreflightCheck = ({ cluster, allHosts }) => {
   const version = localNodeConfig?.known === true ? localNodeConfig.value.cluster?.version : undefined;
   return allHosts.flatMap(({ node, facts: { corosyncConfig: config } }) => {
     if (config === undefined) return [];
-    if (!config.known) return buildUnreadableFactFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
+    if (!config.known) return buildReadFailureFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
     return compareCorosyncConfigs(node, config.value, cluster.ownNode, version);
   });
 };
 
-function compareCorosyncConfigs(node: string, config: CorosyncConfigFacts, ownNode: string, version: number | undefined): CheckResult {
+function compareCorosyncConfigs(
+  node: string,
+  config: CorosyncConfigFacts,
+  ownNode: string,
+  version: number | undefined,
+): PreflightCheckFindings {
   const { cluster: clusterFile, local: localFile } = config;
   const diffCommand = `on ${node}: diff ${clusterConfigPath} ${localConfigPath}`;
   if (clusterFile !== undefined && version !== undefined && clusterFile.version !== version)

@@ -4,11 +4,11 @@
  */
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../../../model/cluster/cluster-state.ts';
 import {
-  buildUnreadableFactFinding,
+  buildReadFailureFinding,
   type PreflightCheck,
   type PreflightContext,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
@@ -16,10 +16,10 @@ import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
 /** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
 
-export const checkHa: PreflightCheck = (context) => {
+export const checkHaManagerHealth: PreflightCheck = (context) => {
   const { ha, membership } = context.cluster;
   if (membership.kind === 'lone') return [];
-  if (!ha.known) return buildUnreadableFactFinding('cluster', 'the state of the HA manager is unknown', ha.why);
+  if (!ha.known) return buildReadFailureFinding('cluster', 'the state of the HA manager is unknown', ha.why);
   if (ha.value.kind === 'unused') return [];
   const activeHa = ha.value;
   // Without active services, the master and the LRMs may go idle and stop updating their timestamps.
@@ -33,7 +33,7 @@ export const checkHa: PreflightCheck = (context) => {
 
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
-function checkHaMaster(ha: ActiveHa): CheckResult {
+function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
   const next = 'on each node: systemctl status pve-ha-crm; HA guests cannot be moved until there is a master';
   if (ha.master === undefined || ha.master === '')
     return {
@@ -44,11 +44,7 @@ function checkHaMaster(ha: ActiveHa): CheckResult {
       next,
     };
   if (ha.masterAgeS === undefined)
-    return buildUnreadableFactFinding(
-      'cluster',
-      `cannot tell when the HA master ${ha.master} last reported`,
-      'its status has no timestamp',
-    );
+    return buildReadFailureFinding('cluster', `cannot tell when the HA master ${ha.master} last reported`, 'its status has no timestamp');
   if (ha.masterAgeS <= staleAfterS) return [];
   return {
     severity: 'blocker',
@@ -64,12 +60,12 @@ function checkHaNode(
   node: HaNodeFacts | undefined,
   hasActiveServices: boolean,
   context: PreflightContext,
-): readonly FindingDraft[] {
+): readonly FindingWithoutCheckName[] {
   if (node === undefined)
     return !hasActiveServices
       ? []
-      : [buildUnreadableFactFinding(name, `the HA manager reports no status for ${name}`, 'ha-manager status does not list it')];
-  const toBlocker = (what: string, seen: string, next: string): readonly FindingDraft[] => [
+      : [buildReadFailureFinding(name, `the HA manager reports no status for ${name}`, 'ha-manager status does not list it')];
+  const toBlocker = (what: string, seen: string, next: string): readonly FindingWithoutCheckName[] => [
     { severity: 'blocker', subject: name, what, seen, next },
   ];
   if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
@@ -125,13 +121,15 @@ const transitionalStates = [
 ];
 const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
 
-function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: PreflightContext): CheckResult {
+function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: PreflightContext): PreflightCheckFindings {
   const { sid, node, state, target, failback } = service;
   // `maintenanceNode` is the node that the service left for maintenance. The HA manager records it even if the service will not return.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
   if (service.requested === 'ignored') return [];
   const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
-  const toBlocker = (what: string, next: string): readonly FindingDraft[] => [{ severity: 'blocker', subject: sid, what, seen, next }];
+  const toBlocker = (what: string, next: string): readonly FindingWithoutCheckName[] => [
+    { severity: 'blocker', subject: sid, what, seen, next },
+  ];
   if (state === 'error')
     return toBlocker(
       `the HA manager could not start or move ${sid}`,

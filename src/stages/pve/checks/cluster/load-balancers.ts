@@ -1,15 +1,16 @@
 /** Checks that neither ProxLB nor the HA manager's own balancer moves guests during the run. */
 import { isHaRebalanceEnabled, withHaRebalanceDisabled } from '../../clients/ha-scheduler.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 
-export const checkLoadBalancers: PreflightCheck = (context) => [checkProxlbService(context), checkHaRebalancing(context)].flat();
+export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
+  [checkProxlbService(context), checkHaRebalancing(context)].flat();
 
 /** Since Proxmox VE 9.2, the HA manager can rebalance its guests at any time, even onto a node that has just rebooted. */
-function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingDraft[] {
+function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingWithoutCheckName[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
   const seen = `crs is ${crs} in datacenter.cfg`;
   const disableCommand = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
-  const toFinding = (severity: FindingDraft['severity'], what: string, next: string): readonly FindingDraft[] => [
+  const toFinding = (severity: FindingWithoutCheckName['severity'], what: string, next: string): readonly FindingWithoutCheckName[] => [
     { severity, subject: 'cluster', what, seen, next },
   ];
   if (!config.deactivate_rebalance)
@@ -29,7 +30,7 @@ function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightCo
 
 const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { proxlb } }) => {
-    if (!proxlb.known) return buildUnreadableFactFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
+    if (!proxlb.known) return buildReadFailureFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
     if (!proxlb.value) return [];
     const seen = 'proxlb.service is active';
     if (!config.deactivate_proxlb)

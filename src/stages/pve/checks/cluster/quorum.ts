@@ -1,17 +1,17 @@
 /** Checks that the cluster has quorum and keeps it while each node reboots. */
 import { isSetInConfigFile } from '../../../../config/source.ts';
 import { formatList } from '../../../../model/text/format.ts';
-import { formatFixes } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { QuorumFacts } from '../../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import {
-  buildUnreadableFactFinding,
-  getDrainObstacleSeverity,
+  buildReadFailureFinding,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 import type { NodeFacts } from '../../../../model/cluster/node.ts';
 
@@ -20,7 +20,7 @@ export const checkQuorum: PreflightCheck = (context) => {
   if (membership.kind === 'lone') return [];
   if (membership.unheard !== undefined) return describeIsolatedNode(membership.unheard, context);
   if (!membership.quorum.known)
-    return buildUnreadableFactFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
+    return buildReadFailureFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
   const quorum = membership.quorum.value;
   if (!quorum.quorate)
     return {
@@ -37,7 +37,7 @@ export const checkQuorum: PreflightCheck = (context) => {
   return [losses, checkQuorumMargin(quorum, context)].flat();
 };
 
-function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: PreflightContext): FindingDraft {
+function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: PreflightContext): FindingWithoutCheckName {
   const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
   // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
   const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
@@ -51,7 +51,7 @@ function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: 
   };
 }
 
-function describeUnreliableQdevice(seen: string): FindingDraft {
+function describeUnreliableQdevice(seen: string): FindingWithoutCheckName {
   return {
     severity: 'blocker',
     subject: 'cluster',
@@ -71,14 +71,14 @@ function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { conf
 
 const stoppingMethods: readonly EvacuationMethod[] = ['leave', 'shutdown', 'ha-stop'];
 
-function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: PreflightContext): CheckResult {
+function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: PreflightContext): PreflightCheckFindings {
   const { config, cluster } = context;
   const qdeviceGuest = findAffectedQdeviceGuest(node, quorum, context);
   const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node, qdeviceGuest === undefined ? 'stays' : 'goes');
   if (verdict.kind !== 'loses-quorum') return [];
   if (qdeviceGuest !== undefined && assessQuorumWithoutNode(quorum, cluster.nodes, node).kind === 'yes')
     return {
-      severity: getDrainObstacleSeverity(node, context),
+      severity: getSeverityOfDrainProblem(node, context),
       subject: node,
       what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
@@ -86,11 +86,11 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is down`;
-  const severity = getDrainObstacleSeverity(node, context);
+  const severity = getSeverityOfDrainProblem(node, context);
   if (!verdict.pair)
     return { severity, subject: node, what, seen, next: `bring all nodes and any quorum device back online before ${node} reboots` };
   const consequence = 'without quorum, /etc/pve is read-only and no guest can be started or changed';
-  if (!cluster.ha.known) return buildUnreadableFactFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
+  if (!cluster.ha.known) return buildReadFailureFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
     return {
       severity,
@@ -112,14 +112,14 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
     { how: 'add a quorum device (pvecm qdevice setup)' },
     isSetInConfigFile(config, ['accept_quorum_loss']) ? { how: `accept it with ${configLine}` } : { how: 'accept it', lines: [configLine] },
   ];
-  return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatFixes(fixes), fixes };
+  return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatSuggestedFixes(fixes), fixes };
 }
 
 /**
  * Reports the nodes whose reboot leaves no spare vote, so that a second failure would break quorum. The finding is only informational,
  * because this applies to every healthy three-node cluster.
  */
-function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: PreflightContext): CheckResult {
+function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: PreflightContext): PreflightCheckFindings {
   const withoutMargin = checkedNodes.filter((node) => {
     const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node.name);
     return node.online && verdict.kind === 'yes' && !verdict.survivesOneMore;

@@ -1,6 +1,6 @@
 /** Checks that every node is online and reachable over SSH. */
 import type { HostFailureCode, NodeFacts } from '../../../../model/cluster/node.ts';
-import type { PreflightCheck, CheckResult } from '../check-context.ts';
+import type { PreflightCheck, PreflightCheckFindings } from '../check-context.ts';
 
 /** Checks that every node to be patched accepts an SSH login and presents a host key that the cluster knows. */
 export const checkSshAccess: PreflightCheck = ({ cluster, config, checkedNodes }) =>
@@ -9,7 +9,7 @@ export const checkSshAccess: PreflightCheck = ({ cluster, config, checkedNodes }
     .filter((node) => node.online && !node.host.answered)
     .flatMap((node) => describeUnreachableNode(node, checkedNodes.includes(node), config.ssh_user));
 
-function describeUnreachableNode(node: NodeFacts, isRequired: boolean, user: string): CheckResult {
+function describeUnreachableNode(node: NodeFacts, isRequired: boolean, user: string): PreflightCheckFindings {
   if (node.host.answered) return [];
   const { code, why } = node.host;
   const { what, next, refused } = explainSshFailure(code, node, user);

@@ -1,10 +1,10 @@
 /** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
 import { getConfiguredWindowStatus } from '../../../../engine/safety/time-left.ts';
-import { buildUnreadableFactFinding, type PreflightCheck } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck } from '../check-context.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
-import { formatHoldSummary, formatUnholdHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
-import type { HoldFacts } from '../../../../model/cluster/node.ts';
+import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
+import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 
 /** Blocks a run outside the maintenance windows. */
 export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
@@ -22,7 +22,7 @@ export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
   const { lock } = cluster;
-  if (!lock.known) return buildUnreadableFactFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
+  if (!lock.known) return buildReadFailureFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
   if (lock.value === 'free') {
     if (scope.when === 'start') return [];
     return {
@@ -47,10 +47,10 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   };
 };
 
-export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
+export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
   allHosts.flatMap(({ node, facts: { ourUnits } }) => {
     if (!ourUnits.known)
-      return buildUnreadableFactFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
+      return buildReadFailureFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
     const leftoverUnits = ourUnits.value.filter((unit) => ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run));
     if (leftoverUnits.length === 0) return [];
     return {
@@ -68,17 +68,17 @@ function belongsToRun(unit: string, run: string): boolean {
 }
 
 /** Reports nodes that a hold file excludes from the run. */
-export const checkHolds: PreflightCheck = ({ allHosts, config, scope }) =>
+export const checkNodeHoldFiles: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { hold } }) => {
     if (config.excluded_nodes.includes(node) || (scope.when === 'before-node' && scope.node !== node)) return [];
-    if (!hold.known) return buildUnreadableFactFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
+    if (!hold.known) return buildReadFailureFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
     if (hold.value === 'none') return [];
     return {
       severity: 'warning',
       subject: node,
       what: `${node} is on hold: it will not be patched or receive guests`,
       seen: describeHoldFile(hold.value),
-      next: formatUnholdHint(node, hold.value.path),
+      next: formatReleaseHoldHint(node, hold.value.path),
     };
   });
 
@@ -90,11 +90,11 @@ export function buildClusterHoldFinding(hold: ClusterHold): Finding {
     subject: 'cluster',
     what: 'the cluster is on hold: scheduled runs will not start',
     seen: describeHoldFile(hold),
-    next: formatUnholdHint(undefined, hold.path),
+    next: formatReleaseHoldHint(undefined, hold.path),
   };
 }
 
-function describeHoldFile({ path, text }: HoldFacts): string {
+function describeHoldFile({ path, text }: HoldFileContents): string {
   const summary = formatHoldSummary(text);
   return `${path}${summary === '' ? ' exists' : ` says: ${summary}`}`;
 }

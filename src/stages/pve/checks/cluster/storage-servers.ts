@@ -1,22 +1,22 @@
 /** Reports guests that would lose access to their disks while a node reboots or while a guest that serves storage restarts. */
-import { guestToMachineIdentity, listStorageConsumers } from '../../../../gates/dependencies.ts';
-import { forecastStorageOutages, type StorageConsumerOutcome, type StorageOutage } from '../../../../gates/storage-outage.ts';
+import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
+import { forecastStorageOutages, type GuestOutcomeInStorageOutage, type StorageOutage } from '../../../../gates/storage-outage.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
-import { formatFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { isHaManagedGuest, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { buildGuestPolicyFix } from '../guests/policy-fixes.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 
-export const checkStorageServers: PreflightCheck = (context) => {
+export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
   const { cluster, config } = context;
   const leaving = context.checkedNodes.filter(({ name }) => context.willEvacuate(name));
   const unlocated = (leaving.length === 0 ? [] : (cluster.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
     unknownBecause === undefined
       ? []
-      : [buildUnreadableFactFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
+      : [buildReadFailureFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
   );
   const outages = leaving.flatMap((node) =>
     forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
@@ -24,14 +24,14 @@ export const checkStorageServers: PreflightCheck = (context) => {
   return [...unlocated, ...outages];
 };
 
-function describeOutage(outage: StorageOutage, node: string, context: PreflightContext): readonly FindingDraft[] {
+function describeOutage(outage: StorageOutage, node: string, context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { provider, moves, storages, consumers } = outage;
-  const withFate = (expectedFate: StorageConsumerOutcome) =>
+  const withFate = (expectedFate: GuestOutcomeInStorageOutage) =>
     consumers.filter(({ fate }) => fate === expectedFate).map(({ guest }) => guest);
   const serves = `${provider === undefined ? node : formatGuestTitle(provider)} serves storage ${formatList(storages)}`;
   const during = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
   const servers = [...new Set(storages.map((storage) => context.cluster.storageServers?.[storage] ?? ''))];
-  const describe = (guests: readonly GuestFacts[], severity: FindingDraft['severity'], fate: string) => ({
+  const describe = (guests: readonly GuestFacts[], severity: FindingWithoutCheckName['severity'], fate: string) => ({
     severity,
     subject: node,
     what: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${during}`,
@@ -41,8 +41,8 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
   // Guests on the rebooting node itself are left out here, because the plan already lists them as being stopped.
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
-  const findings: readonly (FindingDraft | false)[] = [
-    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatFixes(fixes), fixes },
+  const findings: readonly (FindingWithoutCheckName | false)[] = [
+    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatSuggestedFixes(fixes), fixes },
     accepted.length > 0 && {
       ...describe(accepted, 'warning', 'will hang'),
       next: 'these guests have the leave policy, which allows this; with the shutdown policy, they would be stopped first and started again afterwards',
@@ -86,7 +86,7 @@ export function addStorageConsumerWarnings(findings: readonly Finding[], cluster
   return findings.map((finding) => {
     const warnings = (finding.fixes === undefined ? [] : (finding.guests ?? [finding.subject])).flatMap((title) => {
       const guest = guestsByTitle.get(title);
-      const consumers = guest === undefined ? [] : listStorageConsumers(guestToMachineIdentity(guest), cluster);
+      const consumers = guest === undefined ? [] : listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster);
       return consumers.length === 0
         ? []
         : [`${title} serves the disks of ${formatShortList(consumers.map(formatGuestTitle))}, which cannot run while it is down`];

@@ -5,7 +5,7 @@ import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 
 interface GuestWithoutBackup {
   readonly guest: GuestFacts;
@@ -37,7 +37,11 @@ export const checkBackups: PreflightCheck = (context) => {
   );
 };
 
-function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingDraft[] {
+function checkNodeBackups(
+  node: string,
+  withoutBackup: readonly GuestWithoutBackup[],
+  context: PreflightContext,
+): readonly FindingWithoutCheckName[] {
   if (withoutBackup.length === 0) return [];
   const { cluster, config } = context;
   const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'track';
@@ -45,7 +49,7 @@ function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBack
   const unknown = filterByKind('unknown', withoutBackup);
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
-    ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingDraft => {
+    ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
       return { ...finding, next: 'wait until the backup has finished', passes: true };
     }),
     ...describeUnknownBackups(unknown, node, isPatched).map((finding) => {
@@ -54,7 +58,7 @@ function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBack
   ];
 }
 
-function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingDraft[] {
+function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { nodes } = context.cluster;
   const missing = filterByKind('missing', withoutBackup);
   const hasNoLogs = nodes.every(({ host }) => host.answered && host.facts.backups?.known === true && host.facts.backups.value.length === 0);
@@ -74,7 +78,7 @@ function describeMissingBackups(
   subject: string,
   severity: 'blocker' | 'warning',
   { cluster, config }: PreflightContext,
-): readonly FindingDraft[] {
+): readonly FindingWithoutCheckName[] {
   if (withoutBackup.length === 0) return [];
   const titles = withoutBackup.map(({ guest }) => formatGuestTitle(guest));
   const reasons = withoutBackup.map(({ guest, why }) => (titles.length === 1 ? why : `${formatGuestTitle(guest)}: ${why}`));
@@ -94,11 +98,15 @@ function describeMissingBackups(
   ];
 }
 
-function describeUnknownBackups(unverified: readonly GuestWithoutBackup[], subject: string, isRequired: boolean): readonly FindingDraft[] {
+function describeUnknownBackups(
+  unverified: readonly GuestWithoutBackup[],
+  subject: string,
+  isRequired: boolean,
+): readonly FindingWithoutCheckName[] {
   const [first] = unverified;
   if (first === undefined) return [];
   const what = `cannot tell whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup`;
-  return [buildUnreadableFactFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
+  return [buildReadFailureFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
 }
 
 /** Returns the `vzdump` commands that back up these guests, one for each node. */

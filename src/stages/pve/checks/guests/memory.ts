@@ -8,11 +8,11 @@ import { planNodeEvacuation } from '../../plan/guest-moves.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';
 import { getGuestPlacementForDrain } from './placement.ts';
 import {
-  getDrainObstacleSeverity,
+  getSeverityOfDrainProblem,
   type PreflightContext,
   type PreflightCheck,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 export const checkMemoryCapacity: PreflightCheck = (context) => {
@@ -44,11 +44,14 @@ function planCheckedMoves({ cluster, config, scope }: PreflightContext): Migrati
 }
 
 /** Builds the finding for a migration plan that failed for a reason other than the total free memory of the other nodes. */
-function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: FailedMovePlan, context: PreflightContext): FindingDraft {
+function describeFailedPlan(
+  { kind, node, missingBytes, guests, sentTo }: FailedMovePlan,
+  context: PreflightContext,
+): FindingWithoutCheckName {
   const targetObstacles = sentTo === undefined ? [] : listHaTargetObstacles(guests[0], sentTo, context);
   if (sentTo !== undefined && targetObstacles.length > 0)
     return {
-      severity: getDrainObstacleSeverity(node, context),
+      severity: getSeverityOfDrainProblem(node, context),
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       seen: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
@@ -56,14 +59,14 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
     };
   if (sentTo !== undefined)
     return {
-      severity: getDrainObstacleSeverity(node, context),
+      severity: getSeverityOfDrainProblem(node, context),
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
       seen: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
       next: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
     };
   return {
-    severity: getDrainObstacleSeverity(node, context),
+    severity: getSeverityOfDrainProblem(node, context),
     subject: node,
     what:
       kind === 'impossible'
@@ -86,7 +89,7 @@ function describeMemoryShortage(
   { lackingMemory, capacities, requiredBytes }: GuestPlacementResult,
   node: string,
   context: PreflightContext,
-): CheckResult {
+): PreflightCheckFindings {
   const first = lackingMemory[0];
   if (first === undefined) return [];
   const others = capacities.filter((capacity) => capacity.node !== node);
@@ -102,7 +105,7 @@ function describeMemoryShortage(
   const unplacedGuests = lackingMemory.map(({ guest, bytes }) => `${formatGuestTitle(guest)} (${formatBytes(bytes)})`);
   const smallestShortage = [...first.missing].sort((a, b) => a.bytes - b.bytes)[0];
   return {
-    severity: getDrainObstacleSeverity(node, context),
+    severity: getSeverityOfDrainProblem(node, context),
     subject: node,
     what: `the guests of ${node} do not fit into the memory of the other nodes`,
     seen:

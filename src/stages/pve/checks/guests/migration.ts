@@ -7,7 +7,7 @@ import {
   findReplicaObstacles,
   isOnSharedStorage,
 } from '../../../../model/guests/disks.ts';
-import { formatFixes } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from '../../placement/ha-disk-copies.ts';
 import { findHaRuleObstacles } from '../../../../model/guests/ha-rules.ts';
@@ -17,23 +17,23 @@ import { getGuestPolicy, chooseEvacuationMethod, type EvacuationMethod } from '.
 import { listGuestsToMigrate, getGuestPlacementForDrain } from './placement.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
-  getDrainObstacleSeverity,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 import {
   findMissingOptionalPaths,
   findMissingPathsNeededToStartGuest,
-  findPathsOnNoOtherNode,
+  findGuestPathsMissingOnOtherNodes,
   findNodeLocalMounts,
   getStorageIdFromPath,
 } from '../../../../model/guests/host-paths.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 
 /** Checks that nothing ties a guest to its node and that at least one other node can run it. */
-export const checkGuestMoves: PreflightCheck = (context) => {
+export const checkGuestsCanMigrate: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone' || membership.unheard !== undefined) return [];
   const nodes = context.checkedNodes.map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
@@ -66,11 +66,15 @@ interface UnmovableGuest {
 }
 
 /** Guests that cannot migrate for the same reason are grouped into one finding. */
-function describeUnmovableGuests(unplaceable: GuestPlacementResult['unplaceable'], context: PreflightContext): readonly FindingDraft[] {
+function describeUnmovableGuests(
+  unplaceable: GuestPlacementResult['unplaceable'],
+  context: PreflightContext,
+): readonly FindingWithoutCheckName[] {
   const groups = new Map<string, [UnmovableGuest, ...UnmovableGuest[]]>();
   for (const entry of unplaceable) {
     const stuck = diagnoseUnmovableGuest(entry, context);
-    const key = stuck.cause === undefined ? `${stuck.guest.vmid}` : `${getDrainObstacleSeverity(stuck.guest.node, context)} ${stuck.cause}`;
+    const key =
+      stuck.cause === undefined ? `${stuck.guest.vmid}` : `${getSeverityOfDrainProblem(stuck.guest.node, context)} ${stuck.cause}`;
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [stuck]);
     else group.push(stuck);
@@ -79,7 +83,7 @@ function describeUnmovableGuests(unplaceable: GuestPlacementResult['unplaceable'
     const [{ guest, cause, seen }] = group;
     const guests = group.map((stuck) => stuck.guest);
     const titles = guests.map(formatGuestTitle);
-    const common = { severity: getDrainObstacleSeverity(guest.node, context), ...buildFixes(group[0], guests, context) };
+    const common = { severity: getSeverityOfDrainProblem(guest.node, context), ...buildFixes(group[0], guests, context) };
     if (titles.length === 1)
       return { ...common, subject: formatGuestTitle(guest), what: `${formatGuestTitle(guest)} cannot be migrated off ${guest.node}`, seen };
     return {
@@ -103,13 +107,13 @@ function buildFixes(
   { cause, manualFix }: UnmovableGuest,
   guests: readonly GuestFacts[],
   context: PreflightContext,
-): Pick<FindingDraft, 'next' | 'fixes'> {
+): Pick<FindingWithoutCheckName, 'next' | 'fixes'> {
   const manual = manualFix === undefined ? [] : [{ how: manualFix }];
   const fixes =
     cause !== undefined
       ? [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], guests, context), ...manual]
       : [...manual, ...suggestGuestPolicyFixes(manualFix === undefined ? ['restart', 'shutdown'] : ['shutdown'], guests, context)];
-  return { next: formatFixes(fixes), fixes };
+  return { next: formatSuggestedFixes(fixes), fixes };
 }
 
 function diagnoseUnmovableGuest(
@@ -131,9 +135,9 @@ function diagnoseUnmovableGuest(
  * disks without asking, and it ignores replicas when it picks a target node. Replication therefore avoids the copy only if every possible
  * target has a recent replica.
  */
-function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: PreflightContext): readonly FindingDraft[] {
+function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { cluster, config } = context;
-  return guests.flatMap((guest): CheckResult => {
+  return guests.flatMap((guest): PreflightCheckFindings => {
     if (chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') return [];
     const { disks: copied, lacking } = predictHaDiskCopies(guest, cluster, config.limits);
     const copyProblems = listHaDiskCopyObstacles(copied, getGuestPolicy(guest, config), guest, cluster, config.limits);
@@ -147,7 +151,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
         : 'move its disks to shared storage';
     const fixes = [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: manualFix }];
     return {
-      severity: getDrainObstacleSeverity(node, context),
+      severity: getSeverityOfDrainProblem(node, context),
       subject: title,
       what:
         lacking.length > 0
@@ -157,7 +161,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
         ...(lacking.length > 0 ? lacking.map(({ target, why }) => `${target}: ${why.join('; ')}`) : [disksText]),
         ...copyProblems,
       ].join('; '),
-      next: formatFixes(fixes),
+      next: formatSuggestedFixes(fixes),
       fixes,
     };
   });
@@ -175,7 +179,7 @@ function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightCo
 }
 
 /** Reports VMs that can only migrate to nodes with an older QEMU, which may reject a VM that was started with a newer version. */
-function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
+function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): PreflightCheckFindings {
   const risky = guests.filter((guest) => {
     const others = cluster.nodes.filter((other) => other.name !== node).map((other) => other.name);
     const options = getMigrationOptions(guest, cluster, config);
@@ -229,7 +233,7 @@ function findManualFix(guest: GuestFacts, { cluster, config }: PreflightContext)
  * Reports containers with an optional device that another node lacks. On that node, the container would start without the device and report
  * no error.
  */
-function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): CheckResult {
+function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): PreflightCheckFindings {
   const affected = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingOptionalPaths(guest, target, cluster).length > 0)) return [];
     const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
@@ -258,7 +262,7 @@ function checkFilesNeededAtStart(
   guests: readonly GuestFacts[],
   node: string,
   { cluster, config }: PreflightContext,
-): readonly FindingDraft[] {
+): readonly FindingWithoutCheckName[] {
   const stuck = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingPathsNeededToStartGuest(guest, target, cluster).length > 0)) return [];
     const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
@@ -295,7 +299,7 @@ function findFixForRequirements(guest: GuestFacts, cluster: ClusterState, method
   const others = cluster.nodes.filter(({ name }) => name !== guest.node);
   const maxProcessors = Math.max(...others.map((node) => node.processors ?? Number.POSITIVE_INFINITY));
   if (processors > maxProcessors) return `reduce the VM to ${maxProcessors} vCPUs or fewer`;
-  const [missing] = findPathsOnNoOtherNode(guest, cluster, method);
+  const [missing] = findGuestPathsMissingOnOtherNodes(guest, cluster, method);
   if (missing === undefined) return undefined;
   const { key, path, file, kind, isThere } = missing;
   if (kind === 'script' && isThere) return `make ${file} executable on the other nodes`;

@@ -4,7 +4,7 @@
  */
 import { formatList } from '../../../../model/text/format.ts';
 import type { Config } from '../../../../config/schema.ts';
-import { formatFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import {
@@ -17,21 +17,21 @@ import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
-  getDrainObstacleSeverity,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 export const checkGuestPolicy: PreflightCheck = (context) => {
   const { config, cluster } = context;
   if (cluster.membership.kind === 'lone') return checkStandaloneNode(context);
   return context.checkedNodes.flatMap((node) =>
-    listActiveGuests(cluster, node.name).flatMap((guest): CheckResult => {
-      const toFinding = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingDraft => {
-        const common = { severity: getDrainObstacleSeverity(node.name, context), subject: formatGuestTitle(guest) };
-        return { ...common, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatFixes(fixes), fixes };
+    listActiveGuests(cluster, node.name).flatMap((guest): PreflightCheckFindings => {
+      const toFinding = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => {
+        const common = { severity: getSeverityOfDrainProblem(node.name, context), subject: formatGuestTitle(guest) };
+        return { ...common, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatSuggestedFixes(fixes), fixes };
       };
       const tags = findConflictingPolicyTags(guest, config);
       if (tags.length > 0)
@@ -70,9 +70,9 @@ function formatPolicySource(guest: GuestFacts, config: Config): string {
  * Checks the guests of a standalone node, which has no other node to migrate them to. The guests are shut down if their policies allow it;
  * otherwise the administrator must reboot the node manually.
  */
-function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): readonly FindingDraft[] {
+function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): readonly FindingWithoutCheckName[] {
   if (config.reboot === 'never') return [];
-  return hosts.flatMap(({ node, facts }): CheckResult => {
+  return hosts.flatMap(({ node, facts }): PreflightCheckFindings => {
     if (facts.pending.known && listPlannedRebootReasons(facts, facts.pending.value, config).length === 0) return [];
     const staying = listActiveGuests(cluster, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
     if (staying.length === 0) return [];
@@ -83,7 +83,7 @@ function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): read
       subject: node,
       what: `${node} would have to be rebooted manually`,
       seen: `there is no other node that could host ${formatList(titles)}`,
-      next: formatFixes(fixes),
+      next: formatSuggestedFixes(fixes),
       fixes,
       ...(titles.length === 1 ? {} : { guests: titles }),
       leavesReboot: true,

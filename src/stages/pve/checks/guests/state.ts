@@ -1,22 +1,22 @@
 /** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
-import { formatFixes } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
-  buildUnreadableFactFinding,
-  getDrainObstacleSeverity,
+  buildReadFailureFinding,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
-  type FindingDraft,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 export const checkGuestLocks: PreflightCheck = (context) => {
   const { cluster } = context;
   if (!cluster.guests.known) return [];
   const tasks = cluster.tasks.known ? cluster.tasks.value : [];
-  return cluster.guests.value.flatMap((guest): CheckResult => {
+  return cluster.guests.value.flatMap((guest): PreflightCheckFindings => {
     if (guest.lock === undefined || guest.template || !isOnCheckedNode(guest, context)) return [];
     const title = formatGuestTitle(guest);
     const tool = getGuestCliTool(guest.kind);
@@ -25,14 +25,14 @@ export const checkGuestLocks: PreflightCheck = (context) => {
     if (!needsEvacuation(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
       return {
-        severity: getDrainObstacleSeverity(guest.node, context),
+        severity: getSeverityOfDrainProblem(guest.node, context),
         subject: title,
         what: `${title} on ${guest.node} is locked (${guest.lock})`,
         seen: `task ${task.type} holds the lock; ${task.upid}`,
         next: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
-      severity: needsEvacuation(guest) ? getDrainObstacleSeverity(guest.node, context) : 'warning',
+      severity: needsEvacuation(guest) ? getSeverityOfDrainProblem(guest.node, context) : 'warning',
       subject: title,
       what: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
       seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
@@ -41,17 +41,17 @@ export const checkGuestLocks: PreflightCheck = (context) => {
   });
 };
 
-export const checkGuestState: PreflightCheck = (context) => {
+export const checkGuestsCanBeMovedOrStopped: PreflightCheck = (context) => {
   const { guests } = context.cluster;
-  if (!guests.known) return buildUnreadableFactFinding('cluster', 'cannot read the list of guests', guests.why);
+  if (!guests.known) return buildReadFailureFinding('cluster', 'cannot read the list of guests', guests.why);
   return guests.value.filter((guest) => !guest.template && isOnCheckedNode(guest, context)).flatMap((guest) => checkGuest(guest, context));
 };
 
-function checkGuest(guest: GuestFacts, context: PreflightContext): CheckResult {
+function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightCheckFindings {
   const title = formatGuestTitle(guest);
   const isBlocking = context.willEvacuate(guest.node);
   const severity = isBlocking ? 'unknown' : 'warning';
-  const toUnknown = (what: string, why: string): FindingDraft => ({
+  const toUnknown = (what: string, why: string): FindingWithoutCheckName => ({
     severity,
     subject: title,
     what,
@@ -62,7 +62,7 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): CheckResult {
   const status = guest.status.value;
   if (status.kind === 'odd')
     return {
-      severity: getDrainObstacleSeverity(guest.node, context),
+      severity: getSeverityOfDrainProblem(guest.node, context),
       subject: title,
       what: `${title} on ${guest.node} is neither running nor stopped`,
       seen: `its state is ${status.word}`,
@@ -81,18 +81,18 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): CheckResult {
   ];
 }
 
-function describePausedGuest(guest: GuestFacts, context: PreflightContext): FindingDraft {
+function describePausedGuest(guest: GuestFacts, context: PreflightContext): FindingWithoutCheckName {
   const title = formatGuestTitle(guest);
   const fixes = [
     { how: `on ${guest.node}: qm resume ${guest.vmid}` },
     ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks'], [guest], context),
   ];
   return {
-    severity: getDrainObstacleSeverity(guest.node, context),
+    severity: getSeverityOfDrainProblem(guest.node, context),
     subject: title,
     what: `${title} on ${guest.node} is paused, and a paused VM cannot be shut down`,
     seen: `its policy is ${getGuestPolicy(guest, context.config)}`,
-    next: formatFixes(fixes),
+    next: formatSuggestedFixes(fixes),
     fixes,
   };
 }

@@ -1,9 +1,9 @@
 /** Checks whether a node needs a reboot and whether it would boot successfully. */
-import { buildUnreadableFactFinding, type PreflightCheck, type PreflightContext, type FindingDraft } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 import { assessBootReadiness, type BootFinding } from '../../../../gates/boot-readiness.ts';
 import { listCurrentRebootReasons, predictRebootReasons, findNewKernel } from '../../plan/reboot-reasons.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
-import { forecastKernelTrial, type KernelTrialForecast } from '../../plan/kernel-trial.ts';
+import { predictKernelTrialBoot, type KernelTrialBootPrediction } from '../../plan/kernel-trial.ts';
 
 /**
  * Reports nodes whose boot ID, kernel versions or reboot-required flag cannot be read. proxroll needs these to decide whether a node must
@@ -13,18 +13,18 @@ export const checkBootStateIsReadable: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => [
     ...(facts.bootId.known
       ? []
-      : [buildUnreadableFactFinding(node, `cannot read the boot ID of ${node}, so a reboot could not be verified`, facts.bootId.why)]),
+      : [buildReadFailureFinding(node, `cannot read the boot ID of ${node}, so a reboot could not be verified`, facts.bootId.why)]),
     ...(facts.kernel.known
       ? []
-      : [buildUnreadableFactFinding(node, `cannot tell which kernel ${node} runs and which one it would boot`, facts.kernel.why)]),
+      : [buildReadFailureFinding(node, `cannot tell which kernel ${node} runs and which one it would boot`, facts.kernel.why)]),
     ...(facts.rebootRequired.known
       ? []
-      : [buildUnreadableFactFinding(node, `cannot tell whether ${node} needs a reboot`, facts.rebootRequired.why)]),
+      : [buildReadFailureFinding(node, `cannot tell whether ${node} needs a reboot`, facts.rebootRequired.why)]),
   ]);
 
 export const checkBootLoader: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'boot-loader');
 
-export const checkNextBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
+export const checkNodeWillBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
 
 function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightContext): readonly BootFinding[] {
   // Pending packages are ignored when the reboot is imminent, because they will not be installed before that reboot.
@@ -59,13 +59,17 @@ export const checkRebootDue: PreflightCheck = ({ hosts }) =>
 /** Reports whether a power cycle would restore the previous kernel if the new one fails to boot. */
 export const checkNewKernelFallback: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts }) => {
-    const forecast = forecastKernelTrial(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
+    const forecast = predictKernelTrialBoot(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
     return forecast === undefined || config.reboot === 'never' ? [] : [describeKernelOutlook(node, forecast, config.new_kernel)];
   });
 
 const loaderNames = { 'systemd-boot': 'systemd-boot', grub: 'GRUB' } as const;
 
-function describeKernelOutlook(node: string, forecast: KernelTrialForecast, setting: 'boot' | 'try' | 'try-or-block'): FindingDraft {
+function describeKernelOutlook(
+  node: string,
+  forecast: KernelTrialBootPrediction,
+  setting: 'boot' | 'try' | 'try-or-block',
+): FindingWithoutCheckName {
   if (forecast.kind === 'trial') {
     const { by, kernel, before } = forecast.trial;
     const seen = `${loaderNames[by]} can select a kernel for a single boot`;

@@ -6,11 +6,11 @@ import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
 import { aptCachePath, findFileSystemForPath } from '../../discovery/node-selectors.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
 import {
-  buildUnreadableFactFinding,
+  buildReadFailureFinding,
   type ReachableNode,
   type PreflightCheck,
   type PreflightScope,
-  type CheckResult,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
@@ -18,10 +18,10 @@ const estimatedDownloadBytes = gib;
 /** This margin is added to apt's download size, because refreshed package lists are stored on the same file system. */
 const downloadMarginBytes = 64 * mib;
 
-export const checkRootSpace: PreflightCheck = ({ hosts, config, scope }) =>
+export const checkRootFileSystemSpace: PreflightCheck = ({ hosts, config, scope }) =>
   hosts.filter((host) => mayInstallPackages(host, scope)).flatMap((host) => checkRootUsage(host, config.limits.root_used_percent));
 
-export const checkBootSpace: PreflightCheck = ({ hosts, config, scope }) =>
+export const checkBootPartitionSpace: PreflightCheck = ({ hosts, config, scope }) =>
   hosts
     .filter((host) => mayInstallPackages(host, scope))
     .flatMap((host) => listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)));
@@ -42,11 +42,11 @@ function mayInstallPackages({ facts }: ReachableNode, scope: PreflightScope): bo
   return scope.when === 'start' || !facts.pending.known || !isEmptyPackageSet(facts.pending.value);
 }
 
-function checkRootUsage({ node, facts }: ReachableNode, limit: number): CheckResult {
-  if (!facts.fileSystems.known) return buildUnreadableFactFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
+function checkRootUsage({ node, facts }: ReachableNode, limit: number): PreflightCheckFindings {
+  if (!facts.fileSystems.known) return buildReadFailureFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
   const root = facts.fileSystems.value.find((row) => row.mountPoint === '/');
   if (root === undefined || root.totalBytes <= 0)
-    return buildUnreadableFactFinding(node, `free space on ${node} is unknown`, 'df does not list /');
+    return buildReadFailureFinding(node, `free space on ${node} is unknown`, 'df does not list /');
   const used = ((root.totalBytes - root.freeBytes) / root.totalBytes) * 100;
   if (used <= limit) return [];
   return {
@@ -59,7 +59,7 @@ function checkRootUsage({ node, facts }: ReachableNode, limit: number): CheckRes
 }
 
 /** If `/boot` is not a separate file system, its parent file system is checked. The EFI partition is checked only if it is mounted. */
-function checkKernelSpace({ node, facts }: ReachableNode, path: string, requiredBytes: number): CheckResult {
+function checkKernelSpace({ node, facts }: ReachableNode, path: string, requiredBytes: number): PreflightCheckFindings {
   if (!facts.fileSystems.known) return [];
   const row =
     path === '/boot'
@@ -75,7 +75,7 @@ function checkKernelSpace({ node, facts }: ReachableNode, path: string, required
   };
 }
 
-function checkDownloadSpace({ node, facts }: ReachableNode): CheckResult {
+function checkDownloadSpace({ node, facts }: ReachableNode): PreflightCheckFindings {
   if (!facts.fileSystems.known) return [];
   const row = findFileSystemForPath(aptCachePath, facts.fileSystems.value);
   const downloadBytes = facts.fetchBytes?.known === true ? facts.fetchBytes.value : undefined;

@@ -1,13 +1,13 @@
 /** Checks a node for half-configured packages, held packages and other programs that install packages. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, formatDpkgRepairCommands } from '../../../../clients/apt/dpkg.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type PreflightScope, type FindingDraft } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightScope, type FindingWithoutCheckName } from '../check-context.ts';
 
 /** Checks that no package on the node is half configured. */
-export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
+export const checkDpkgDatabaseConsistent: PreflightCheck = ({ hosts, scope }) =>
   hosts.flatMap(({ node, facts: { dpkgAudit } }) => {
     if (!dpkgAudit.known)
-      return buildUnreadableFactFinding(node, `cannot tell whether all packages on ${node} are fully installed`, dpkgAudit.why);
+      return buildReadFailureFinding(node, `cannot tell whether all packages on ${node} are fully installed`, dpkgAudit.why);
     if (wasDpkgBusyDuringAudit(dpkgAudit.value)) return describeBusyDpkg(node, dpkgAudit.value, scope);
     const lines = dpkgAudit.value.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim()]));
     if (lines.length === 0) return [];
@@ -29,7 +29,7 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
  * finishes by itself. After the package lists have been refreshed, the finding blocks the run, because pending and broken packages cannot
  * be determined until dpkg is done.
  */
-function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): FindingDraft {
+function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): FindingWithoutCheckName {
   const isBlocking = scope.when === 'before-node' || scope.refreshed === true;
   return {
     severity: isBlocking ? 'blocker' : 'warning',
@@ -47,7 +47,7 @@ const proxmoxPackagePattern = /^(pve-|proxmox-|libpve-|ceph|corosync|qemu-server
 
 export const checkAptHolds: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts: { aptHolds } }) => {
-    if (!aptHolds.known) return buildUnreadableFactFinding(node, `cannot read the held packages on ${node}`, aptHolds.why, 'warning');
+    if (!aptHolds.known) return buildReadFailureFinding(node, `cannot read the held packages on ${node}`, aptHolds.why, 'warning');
     const held = aptHolds.value.filter((name) => proxmoxPackagePattern.test(name));
     if (held.length === 0) return [];
     return {

@@ -1,13 +1,17 @@
 /** Checks that apt would only install updates: it must not switch to another release or remove packages that the node needs. */
 import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import { findDowngrades, findForbiddenRemovals, findUnexpectedRemovals } from '../../../../model/packages/package-set.ts';
+import {
+  findPackageDowngrades,
+  findForbiddenPackageRemovals,
+  findUnexpectedPackageRemovals,
+} from '../../../../model/packages/package-set.ts';
 import {
   type PreflightCheck,
   type ReachableNode,
-  type FindingDraft,
-  buildUnreadableFactFinding,
-  type CheckResult,
+  type FindingWithoutCheckName,
+  buildReadFailureFinding,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =>
@@ -16,9 +20,9 @@ export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =
     hosts.flatMap((host) => checkPendingChanges(host, config.allow_removals)),
   ].flat();
 
-function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): CheckResult {
+function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): PreflightCheckFindings {
   const { node, facts } = host;
-  if (!facts.pending.known) return buildUnreadableFactFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
+  if (!facts.pending.known) return buildReadFailureFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
   return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
 }
 
@@ -26,7 +30,7 @@ function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): C
  * Checks that all nodes would get the same package versions. The versions can differ if a repository changed while the nodes were
  * refreshing their package lists. The check runs only after a refresh, because stale lists are expected to differ.
  */
-function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
+function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFindings {
   const versions = new Map<string, Map<string, string[]>>();
   for (const { node, facts } of hosts)
     for (const { name, to } of facts.pending.known ? facts.pending.value.changes : []) {
@@ -47,12 +51,12 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
   };
 }
 
-function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[]): readonly FindingDraft[] {
+function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[]): readonly FindingWithoutCheckName[] {
   if (!facts.pending.known || facts.pending.value.removals.length === 0) return [];
   const set = facts.pending.value;
   const running = facts.kernel.known ? facts.kernel.value.running : undefined;
-  const forbidden = findForbiddenRemovals(set, running);
-  const surprising = findUnexpectedRemovals(set, running, allowed);
+  const forbidden = findForbiddenPackageRemovals(set, running);
+  const surprising = findUnexpectedPackageRemovals(set, running, allowed);
   const expected = set.removals.filter((name) => !forbidden.includes(name) && !surprising.includes(name));
   return [
     ...reportIfAny(forbidden, {
@@ -79,13 +83,13 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
   ];
 }
 
-function reportIfAny(names: readonly string[], finding: FindingDraft): readonly FindingDraft[] {
+function reportIfAny(names: readonly string[], finding: FindingWithoutCheckName): readonly FindingWithoutCheckName[] {
   return names.length === 0 ? [] : [finding];
 }
 
 /** Reports packages that apt would downgrade. This happens only if an older version is pinned. */
-function checkDowngrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
-  const older = facts.pending.known ? findDowngrades(facts.pending.value) : [];
+function checkDowngrades({ node, facts }: ReachableNode): readonly FindingWithoutCheckName[] {
+  const older = facts.pending.known ? findPackageDowngrades(facts.pending.value) : [];
   return reportIfAny(
     older.map(({ name }) => name),
     {
@@ -98,7 +102,7 @@ function checkDowngrades({ node, facts }: ReachableNode): readonly FindingDraft[
   );
 }
 
-function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
+function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingWithoutCheckName[] {
   if (!facts.pending.known) return [];
   return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
     severity: 'blocker',

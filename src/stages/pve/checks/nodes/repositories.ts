@@ -2,11 +2,11 @@
 import { formatList } from '../../../../model/text/format.ts';
 import type { RepositoryFacts } from '../../../../model/cluster/node.ts';
 import {
-  buildUnreadableFactFinding,
+  buildReadFailureFinding,
   type PreflightCheck,
   type PreflightContext,
   type ReachableNode,
-  type CheckResult,
+  type PreflightCheckFindings,
 } from '../check-context.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
@@ -16,8 +16,7 @@ const releaseAliases = ['oldstable', 'stable', 'testing', 'unstable'];
 export const checkRepositories: PreflightCheck = (context) =>
   context.hosts.flatMap((host) => {
     const { node, facts } = host;
-    if (!facts.repositories.known)
-      return buildUnreadableFactFinding(node, `the repositories of ${node} are unknown`, facts.repositories.why);
+    if (!facts.repositories.known) return buildReadFailureFinding(node, `the repositories of ${node} are unknown`, facts.repositories.why);
     return [
       checkDebianRelease(host, facts.repositories.value),
       checkThirdPartyReleases(host, facts.repositories.value),
@@ -32,7 +31,7 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
     const enterprise = facts.repositories.known ? facts.repositories.value.filter(isEnterprise) : [];
     if (enterprise.length === 0 || (facts.subscribed.known && facts.subscribed.value)) return [];
     if (!facts.subscribed.known)
-      return buildUnreadableFactFinding(
+      return buildReadFailureFinding(
         node,
         `cannot tell whether ${node} has a subscription for its enterprise repository`,
         facts.subscribed.why,
@@ -46,8 +45,8 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
     };
   });
 
-function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
-  if (!facts.codename.known) return buildUnreadableFactFinding(node, `the Debian release of ${node} is unknown`, facts.codename.why);
+function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
+  if (!facts.codename.known) return buildReadFailureFinding(node, `the Debian release of ${node} is unknown`, facts.codename.why);
   const nodeRelease = facts.codename.value;
   const mismatched = rows.filter((row) => {
     const release = findDebianRelease(resolveSuite(row));
@@ -72,7 +71,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
  * or use one repository for all releases, and their tools keep working. If such a repository supplies system packages,
  * `checkPendingPackages` reports the resulting downgrade or release change.
  */
-function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
+function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
   const nodeRelease = facts.codename.known ? facts.codename.value : undefined;
   const others = rows.filter(
     (row) => nodeRelease !== undefined && isThirdParty(row) && ![undefined, nodeRelease].includes(findDebianRelease(row.suite)),
@@ -91,7 +90,7 @@ function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly 
  * Blocks the run if a repository has no valid signature, because its packages could be tampered with in transit. apt uses such a repository
  * only if it has been configured to accept unsigned repositories.
  */
-function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
+function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
   const untrusted = rows.filter((row) => row.trusted === false);
   if (untrusted.length === 0) return [];
   return {
@@ -111,7 +110,7 @@ function compareWithReferenceNode(
   { node, facts }: ReachableNode,
   rows: readonly RepositoryFacts[],
   { allHosts, cluster, config }: PreflightContext,
-): CheckResult {
+): PreflightCheckFindings {
   const peers = allHosts.filter((host) => host.facts.repositories.known && !config.excluded_nodes.includes(host.node));
   const reference = peers.find((host) => host.node === cluster.ownNode) ?? peers[0];
   // The reference node is not compared with itself.
@@ -139,7 +138,7 @@ function compareWithReferenceNode(
   };
 }
 
-function checkProxmoxRepository({ node }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
+function checkProxmoxRepository({ node }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
   if (
     rows.some((row) => /^(pve-enterprise|pve-no-subscription|pve-test|pvetest)$/.test(row.component) || /\/debian\/pve\/?$/.test(row.uri))
   )

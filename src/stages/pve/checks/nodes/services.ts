@@ -1,6 +1,6 @@
 /** Checks a node's services, failed units and outdated processes. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type CheckResult } from '../check-context.ts';
+import { buildReadFailureFinding, type PreflightCheck, type PreflightCheckFindings } from '../check-context.ts';
 
 /** A node cannot be a cluster member without these services. */
 const clusterServices = ['pve-cluster', 'corosync'];
@@ -8,12 +8,12 @@ const clusterServices = ['pve-cluster', 'corosync'];
 const haServices = ['pve-ha-lrm', 'pve-ha-crm'];
 
 /** Checks that the node's essential services are running. */
-export const checkServices: PreflightCheck = ({ hosts, cluster }) =>
+export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { services } }) => {
-    if (!services.known) return buildUnreadableFactFinding(node, `the state of the services of ${node} is unknown`, services.why);
+    if (!services.known) return buildReadFailureFinding(node, `the state of the services of ${node} is unknown`, services.why);
     const isStandalone = cluster.membership.kind === 'lone';
     const haUnused = cluster.ha.known && cluster.ha.value.kind === 'unused';
-    return Object.entries(services.value).flatMap(([name, state]): CheckResult => {
+    return Object.entries(services.value).flatMap(([name, state]): PreflightCheckFindings => {
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
       const what = `${name} is not running on ${node}`;
@@ -66,7 +66,7 @@ export const checkOutdatedProcesses: PreflightCheck = ({ hosts, cluster }) =>
     ].flat();
   });
 
-function describeOutdatedVms(node: string, vms: readonly string[], isStandalone: boolean): CheckResult {
+function describeOutdatedVms(node: string, vms: readonly string[], isStandalone: boolean): PreflightCheckFindings {
   if (vms.length === 0) return [];
   return {
     severity: 'info',
@@ -77,7 +77,7 @@ function describeOutdatedVms(node: string, vms: readonly string[], isStandalone:
   };
 }
 
-function describeOutdatedDaemons(node: string, names: readonly string[]): CheckResult {
+function describeOutdatedDaemons(node: string, names: readonly string[]): PreflightCheckFindings {
   if (names.length === 0) return [];
   const counts = [...new Set(names)].sort().map((name) => {
     const count = names.filter((each) => each === name).length;

@@ -1,13 +1,18 @@
 /** Checks that storages are available and ZFS pools are healthy. */
 import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
-import { mayBeServedByStoppedGuest } from '../../discovery/node-selectors.ts';
-import { buildUnreadableFactFinding, type PreflightCheck, type FindingDraft, type CheckResult } from '../check-context.ts';
+import { mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
+import {
+  buildReadFailureFinding,
+  type PreflightCheck,
+  type FindingWithoutCheckName,
+  type PreflightCheckFindings,
+} from '../check-context.ts';
 import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 
 /** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
 export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
   if (cluster.membership.kind === 'lone') return [];
-  if (!cluster.storages.known) return buildUnreadableFactFinding('cluster', 'cannot read the status of the storages', cluster.storages.why);
+  if (!cluster.storages.known) return buildReadFailureFinding('cluster', 'cannot read the status of the storages', cluster.storages.why);
   const online = cluster.nodes.filter((node) => node.online).map((node) => node.name);
   const rows = cluster.storages.value;
   const stopped = (scope.loans ?? []).flatMap((change) =>
@@ -16,7 +21,7 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
   return rows
     .filter((row) => !row.available && online.includes(row.node))
     .map((row) => {
-      const isServerStopped = mayBeServedByStoppedGuest(row.storage, rows, stopped);
+      const isServerStopped = mayStorageDependOnStoppedGuest(row.storage, rows, stopped);
       const isBlocking = storesGuestDisks(row) && !isServerStopped && checkedNodes.some((node) => node.name === row.node);
       return {
         severity: isBlocking ? 'blocker' : 'warning',
@@ -36,8 +41,8 @@ function storesGuestDisks(row: StorageFacts): boolean {
 
 /** Checks the health of ZFS pools, because a pool that has lost a disk may not import after a reboot. */
 export const checkZfs: PreflightCheck = ({ hosts }) =>
-  hosts.flatMap(({ node, facts: { zfs } }): CheckResult => {
-    if (!zfs.known) return buildUnreadableFactFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
+  hosts.flatMap(({ node, facts: { zfs } }): PreflightCheckFindings => {
+    if (!zfs.known) return buildReadFailureFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
     if (zfs.value.kind !== 'unhealthy') return [];
     const { pools = [], text } = zfs.value;
     if (pools.length > 0) return pools.map((pool) => describePool(node, pool));
@@ -53,7 +58,7 @@ export const checkZfs: PreflightCheck = ({ hosts }) =>
     };
   });
 
-function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
+function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName {
   const { name, condition, status, action, seen } = pool;
   const advice = action === '' ? 'follow its advice' : `ZFS advises: ${action}`;
   switch (condition) {

@@ -1,8 +1,8 @@
 /** Checks for running tasks that a reboot would interrupt. */
 import { formatDuration, pluralize } from '../../../../model/text/format.ts';
 import {
-  buildUnreadableFactFinding,
-  getDrainObstacleSeverity,
+  buildReadFailureFinding,
+  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
   type ReachableNode,
@@ -16,7 +16,7 @@ export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
 export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
-  if (!cluster.tasks.known) return buildUnreadableFactFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
+  if (!cluster.tasks.known) return buildReadFailureFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
   return cluster.tasks.value.map((task) => {
     const isBlocking = checkedNodes.some((node) => node.name === task.node);
     const possibleTarget =
@@ -62,9 +62,9 @@ interface BackupServer {
 export const checkBackupServer: PreflightCheck = (context) =>
   context.hosts.flatMap(({ node, facts }) =>
     listBackupServers({ node, facts }, context).flatMap(({ name, on, tasks }) => {
-      const severity = getDrainObstacleSeverity(node, context);
+      const severity = getSeverityOfDrainProblem(node, context);
       if (!tasks.known) {
-        const finding = buildUnreadableFactFinding(
+        const finding = buildReadFailureFinding(
           on,
           `cannot read the tasks of ${name}`,
           tasks.why,

@@ -1,5 +1,5 @@
 /** Reads which kernel modules DKMS has built, and which modules are loaded. The output was checked against dkms 3.0.10 and 3.2.2. */
-import { commandTimeoutsMs, readOnlyCommand, splitArgv, type HostShell } from '../../../../clients/core/command.ts';
+import { commandTimeoutsMs, readOnlyCommand, splitCommandLineAtSpaces, type HostShell } from '../../../../clients/core/command.ts';
 import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
 import { runQueries, nonEmptyLines, matchOutputOrThrow, textQuery, type Query } from '../../../../clients/core/query.ts';
 import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../../model/cluster/boot.ts';
@@ -30,7 +30,10 @@ export const dkmsStatusQuery: Query<readonly DkmsBuild[]> = textQuery(
 
 /** Lists the modules that DKMS has built. Each is stored as `NAME/VERSION/KERNEL/ARCHITECTURE/module/MODULE.ko`, possibly compressed. */
 export const dkmsModulesQuery: Query<DkmsFacts['modules']> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /var/lib/dkms -mindepth 6 -maxdepth 6 -path */module/*.ko* -printf %P\\n')),
+  readOnlyCommand(
+    commandTimeoutsMs.file,
+    ...splitCommandLineAtSpaces('find /var/lib/dkms -mindepth 6 -maxdepth 6 -path */module/*.ko* -printf %P\\n'),
+  ),
   (text, source) =>
     nonEmptyLines(text).map((line) => {
       const [dkmsName, module] = matchOutputOrThrow(line, /^([^/]+)\/(?:[^/]+\/){3}module\/([^/]+?)\.ko/, 'a module file', source);
@@ -54,7 +57,10 @@ export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
  * @returns `undefined` if dkms is not installed.
  * @throws ShellError
  */
-export async function readDkms(target: HostShell, installed: QueryResult<InstalledVersions>): Promise<QueryResult<DkmsFacts> | undefined> {
+export async function readDkmsModuleFacts(
+  target: HostShell,
+  installed: QueryResult<InstalledVersions>,
+): Promise<QueryResult<DkmsFacts> | undefined> {
   if (!installed.known) return installed;
   if (installed.value['dkms'] === undefined) return undefined;
   const { builds, modules, loaded } = await runQueries(target, {

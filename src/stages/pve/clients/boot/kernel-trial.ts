@@ -2,7 +2,7 @@
  * Sets up a trial boot of a new kernel: the running kernel is pinned as the default, and the new kernel is selected for the next boot only.
  * The selection is read back afterwards, because the firmware may refuse to store it.
  */
-import type { KernelTrial, BootOnceLoader } from '../../../../model/cluster/node.ts';
+import type { KernelTrialBoot, BootOnceLoader } from '../../../../model/cluster/node.ts';
 import type { ShellCommand } from '../../../../ports/shell.ts';
 import {
   readOnlyCommand,
@@ -99,7 +99,7 @@ export function parseGrubEntries(text: string, source: CommandOutputOrigin): Rea
  *
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function isKernelTrialArmed(target: HostShell, { by, kernel }: KernelTrial): Promise<boolean> {
+export async function isKernelTrialArmed(target: HostShell, { by, kernel }: KernelTrialBoot): Promise<boolean> {
   if (by === 'systemd-boot') return (await runQuery(target, oneShotBootEntryQuery)) === getSystemdBootEntry(kernel);
   const next = await runQuery(target, grubNextEntryQuery);
   return next !== 'none' && (await runQuery(target, grubMenuQuery)).get(kernel) === next;
@@ -113,7 +113,7 @@ export async function isKernelTrialArmed(target: HostShell, { by, kernel }: Kern
  *
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function armKernelTrial(target: HostShell, { by, kernel, before }: KernelTrial): Promise<void> {
+export async function armKernelTrial(target: HostShell, { by, kernel, before }: KernelTrialBoot): Promise<void> {
   await runCommandOrThrow(
     target,
     mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'pin', assertNotCliOption(before)),

@@ -1,12 +1,12 @@
 /** Asks Ceph where its daemons run, and which managers and metadata servers are active. */
 import { z } from 'zod';
-import { lenientNumber, lenientString, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
+import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
 import type { Query } from '../../../../clients/core/query.ts';
 import { cephDaemonTypes, type CephDaemon, type CephFsFacts } from '../../../../model/cluster/ceph.ts';
 import { cephJsonCommand } from './command.ts';
 
 /** A daemon's id becomes a command-line argument and a part of a unit name. */
-const daemonIdSchema = lenientString.refine((id) => /^\w[\w.-]{0,200}$/.test(id));
+const daemonIdSchema = lenientStringSchema.refine((id) => /^\w[\w.-]{0,200}$/.test(id));
 const idsByHostSchema = optionalJsonField(z.record(z.string(), z.array(daemonIdSchema)));
 const nodeListSchema = z.object({
   mon: z.record(z.string(), z.array(daemonIdSchema)),
@@ -25,7 +25,7 @@ export const cephDaemonsQuery: Query<readonly CephDaemon[]> = jsonQuery(cephJson
 /** Returns the name of the active manager, or an empty string if there is none. */
 export const activeCephManagerQuery: Query<string> = jsonQuery(
   cephJsonCommand('mgr', 'stat'),
-  z.object({ active_name: lenientString }),
+  z.object({ active_name: lenientStringSchema }),
   ({ active_name: name }) => name,
 );
 
@@ -33,7 +33,9 @@ const mdsSchema = z.object({ name: daemonIdSchema, state: z.string() });
 const fsDumpSchema = z.object({
   standbys: z.array(mdsSchema),
   filesystems: z.array(
-    z.object({ mdsmap: z.object({ fs_name: lenientString, in: z.array(lenientNumber), info: z.record(z.string(), mdsSchema) }) }),
+    z.object({
+      mdsmap: z.object({ fs_name: lenientStringSchema, in: z.array(lenientNumberSchema), info: z.record(z.string(), mdsSchema) }),
+    }),
   ),
 });
 

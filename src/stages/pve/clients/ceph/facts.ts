@@ -1,6 +1,6 @@
 /** Combines Ceph's answers into one set of facts. Run these functions on the local node. */
 import type { HostShell } from '../../../../clients/core/command.ts';
-import { runQuery, runQueries, tryQuery, errorToUnknownValue } from '../../../../clients/core/query.ts';
+import { runQuery, runQueries, tryQuery, errorToUnknownQueryResult } from '../../../../clients/core/query.ts';
 import { cephConfiguredQuery } from '../../../../clients/proxmox/ceph-config.ts';
 import type { CephDaemon, CephFacts } from '../../../../model/cluster/ceph.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
@@ -38,7 +38,7 @@ export async function readCephFacts(hostShell: HostShell, knownStatus?: CephStat
       };
     });
   } catch (error) {
-    return errorToUnknownValue(error);
+    return errorToUnknownQueryResult(error);
   }
 }
 

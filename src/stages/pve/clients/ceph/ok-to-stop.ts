@@ -1,12 +1,12 @@
 /** Asks Ceph whether daemons can stop without an outage. Ceph also agrees for a daemon that does not exist. */
 import { z } from 'zod';
 import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
-import { lenientBoolean, lenientNumber, optionalJsonField, parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, optionalJsonField, parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
 import { rawQuery, type Query } from '../../../../clients/core/query.ts';
 import type { CephStopSafety } from '../../../../model/cluster/ceph.ts';
 import { cephBaseArgv } from './command.ts';
 
-const safetySchema = z.object({ ok_to_stop: lenientBoolean, num_not_ok_pgs: optionalJsonField(lenientNumber) });
+const safetySchema = z.object({ ok_to_stop: lenientBooleanSchema, num_not_ok_pgs: optionalJsonField(lenientNumberSchema) });
 
 /** Checks whether all these OSDs can stop at the same time without making data unavailable. */
 export function osdOkToStopQuery(osds: readonly number[]): Query<CephStopSafety> {

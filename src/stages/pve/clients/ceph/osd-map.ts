@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { assertNotCliOption, runCommandOrThrow, type HostShell } from '../../../../clients/core/command.ts';
 import {
-  lenientBoolean,
-  lenientNumber,
-  lenientString,
+  lenientBooleanSchema,
+  lenientNumberSchema,
+  lenientStringSchema,
   jsonQuery,
   splitAndSortList,
   optionalJsonField,
@@ -23,8 +23,10 @@ const dumpSchema = z.object({
   require_osd_release: optionalJsonField(z.string()),
   crush_node_flags: flagsByNameSchema,
   device_class_flags: flagsByNameSchema,
-  osds: z.array(z.object({ osd: lenientNumber, up: lenientBoolean, in: lenientBoolean, state: z.array(z.string()) })),
-  pools: z.array(z.object({ pool_name: lenientString, type: lenientNumber, size: lenientNumber, min_size: lenientNumber })),
+  osds: z.array(z.object({ osd: lenientNumberSchema, up: lenientBooleanSchema, in: lenientBooleanSchema, state: z.array(z.string()) })),
+  pools: z.array(
+    z.object({ pool_name: lenientStringSchema, type: lenientNumberSchema, size: lenientNumberSchema, min_size: lenientNumberSchema }),
+  ),
 });
 
 /** Ceph sets these flags by itself and never removes them. */
@@ -51,7 +53,12 @@ export const osdMapQuery: Query<CephOsdMap> = jsonQuery(cephJsonCommand('osd', '
 
 const treeSchema = z.object({
   nodes: z.array(
-    z.object({ id: lenientNumber, name: lenientString, type: z.string(), children: optionalJsonField(z.array(lenientNumber)) }),
+    z.object({
+      id: lenientNumberSchema,
+      name: lenientStringSchema,
+      type: z.string(),
+      children: optionalJsonField(z.array(lenientNumberSchema)),
+    }),
   ),
 });
 

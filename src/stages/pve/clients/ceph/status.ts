@@ -1,6 +1,6 @@
 /** Reads `ceph status`: health, monitor quorum, and the state of the placement groups. */
 import { z } from 'zod';
-import { lenientBoolean, lenientNumber, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
+import { lenientBooleanSchema, lenientNumberSchema, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
 import type { Query } from '../../../../clients/core/query.ts';
 import type { PresentCephFacts } from '../../../../model/cluster/ceph.ts';
 import { cephJsonCommand } from './command.ts';
@@ -13,23 +13,23 @@ export interface CephStatus extends Pick<
   readonly usesCephFs: boolean;
 }
 
-const osdCounts = { num_osds: lenientNumber, num_up_osds: lenientNumber };
+const osdCounts = { num_osds: lenientNumberSchema, num_up_osds: lenientNumberSchema };
 const statusSchema = z.object({
   health: z.object({
     status: z.string(),
     checks: optionalJsonField(
-      z.record(z.string(), z.object({ severity: optionalJsonField(z.string()), muted: optionalJsonField(lenientBoolean) })),
+      z.record(z.string(), z.object({ severity: optionalJsonField(z.string()), muted: optionalJsonField(lenientBooleanSchema) })),
     ),
     mutes: optionalJsonField(z.array(z.object({ code: z.string() }))),
   }),
   quorum_names: optionalJsonField(z.array(z.string())),
-  monmap: optionalJsonField(z.object({ num_mons: optionalJsonField(lenientNumber), mons: optionalJsonField(z.array(z.unknown())) })),
+  monmap: optionalJsonField(z.object({ num_mons: optionalJsonField(lenientNumberSchema), mons: optionalJsonField(z.array(z.unknown())) })),
   // Ceph Octopus and older releases nest the counts one level deeper.
   osdmap: z.union([z.object(osdCounts), z.object({ osdmap: z.object(osdCounts) }).transform((outer) => outer.osdmap)]),
   fsmap: optionalJsonField(z.record(z.string(), z.unknown())),
   pgmap: z.object({
-    num_pgs: optionalJsonField(lenientNumber),
-    pgs_by_state: optionalJsonField(z.array(z.object({ state_name: z.string(), count: lenientNumber }))),
+    num_pgs: optionalJsonField(lenientNumberSchema),
+    pgs_by_state: optionalJsonField(z.array(z.object({ state_name: z.string(), count: lenientNumberSchema }))),
   }),
 });
 

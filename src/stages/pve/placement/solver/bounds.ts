@@ -2,16 +2,16 @@
  * Computes reference values for the guest placement solver: the minimum amount of memory that must be migrated, memory shortages that make
  * a solution impossible, and the result of a simple greedy placement.
  */
-import { computeMinBytesMovedTwice } from './node-order.ts';
+import { computeMinMemoryMigratedTwice } from './node-order.ts';
 import {
-  getPlacementGuestBytes,
+  getPlacementGuestMemoryBytes,
   applyPlacementMoves,
   isMovedBackByHa,
   canGuestMoveToNode,
-  createPlacementState,
+  createPlacementSolverState,
   type PlacementMove,
   type PlacementProblem,
-  type PlacementState,
+  type PlacementSolverState,
   type NodeDrainMoves,
 } from './problem.ts';
 
@@ -21,12 +21,12 @@ import {
  * If guests move back, each guest counts twice. If they do not, a guest still counts twice when it has to go to a node that is drained
  * later. That applies to the guests of the first node and to guests that do not fit on the nodes that are already patched.
  */
-export function computeMinMovedBytes(problem: PlacementProblem): number {
+export function computeMinMigratedMemoryBytes(problem: PlacementProblem): number {
   const leaving = problem.guests.filter(({ node }) => problem.turns.includes(node));
   const once = leaving.reduce((sum, { bytes }) => sum + bytes, 0);
   if (problem.returns) return 2 * once;
   const managed = leaving.reduce((sum, { bytes, mover, noFailback }) => sum + (mover === 'manager' && noFailback !== true ? bytes : 0), 0);
-  return once + managed + computeMinBytesMovedTwice(problem);
+  return once + managed + computeMinMemoryMigratedTwice(problem);
 }
 
 /** Describes a node that cannot be drained because the other nodes lack memory. */
@@ -88,7 +88,7 @@ export function simulateGreedyMoves(
   nodes: readonly number[],
   order: (guests: readonly number[]) => readonly number[] = (guests) => guests,
 ): { readonly movedBytes: number; readonly stranded: readonly number[] } {
-  const state = createPlacementState(problem);
+  const state = createPlacementSolverState(problem);
   const stranded: number[] = [];
   let moved = 0;
   for (const node of nodes) {
@@ -99,13 +99,13 @@ export function simulateGreedyMoves(
       for (let target = 0; target < problem.nodes.length; target++)
         if (target !== node && canGuestMoveToNode(guest, target, problem, state))
           if (to === undefined || (state.freeBytes[target] ?? 0) > (state.freeBytes[to] ?? 0)) to = target;
-      if (to === undefined || (state.freeBytes[to] ?? 0) < getPlacementGuestBytes(guest, problem)) {
+      if (to === undefined || (state.freeBytes[to] ?? 0) < getPlacementGuestMemoryBytes(guest, problem)) {
         stranded.push(guest);
         continue;
       }
       away.push({ guest, from: node, to });
       applyPlacementMoves(away.slice(-1), problem, state);
-      moved += getPlacementGuestBytes(guest, problem);
+      moved += getPlacementGuestMemoryBytes(guest, problem);
     }
     state.patched[node] = true;
     const back = away.filter(({ guest }) => problem.returns || isMovedBackByHa(guest, problem));
@@ -114,13 +114,13 @@ export function simulateGreedyMoves(
       problem,
       state,
     );
-    moved += back.reduce((sum, { guest }) => sum + getPlacementGuestBytes(guest, problem), 0);
+    moved += back.reduce((sum, { guest }) => sum + getPlacementGuestMemoryBytes(guest, problem), 0);
   }
   return { movedBytes: moved, stranded };
 }
 
 /** Describes the memory that would be missing if a second node failed while one is being patched. */
-export interface FailoverShortage {
+export interface FailoverMemoryShortage {
   readonly node: number;
   /** The second node, whose failure while `node` is down would cause the shortage. */
   readonly also: number;
@@ -131,11 +131,14 @@ export interface FailoverShortage {
  * For each drained node, finds the second node whose failure at the same time would cause the largest memory shortage. A drained node is
  * omitted if no such failure would cause a shortage.
  */
-export function findFailoverShortages(problem: PlacementProblem, turns: readonly NodeDrainMoves[]): readonly FailoverShortage[] {
-  const state = createPlacementState(problem);
+export function findFailoverMemoryShortages(
+  problem: PlacementProblem,
+  turns: readonly NodeDrainMoves[],
+): readonly FailoverMemoryShortage[] {
+  const state = createPlacementSolverState(problem);
   return turns.flatMap(({ node, out, back }) => {
     applyPlacementMoves(out, problem, state);
-    let worst: FailoverShortage | undefined;
+    let worst: FailoverMemoryShortage | undefined;
     const guestsByNode: number[][] = problem.nodes.map(() => []);
     state.nodeByGuest.forEach((at, guest) => guestsByNode[at]?.push(guest));
     for (let also = 0; also < problem.nodes.length; also++) {
@@ -153,13 +156,15 @@ function computeFailoverShortageBytes(
   away: number,
   displaced: readonly number[],
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
 ): number {
   const free = state.freeBytes.map((bytes, node) => (node === failed || node === away ? 0 : Math.max(0, bytes)));
   let missing = 0;
   // Each guest goes to the first node with enough memory. Searching for the best fit would be too slow, because this code runs for every
   // pair of nodes.
-  for (const guest of [...displaced].sort((a, b) => getPlacementGuestBytes(b, problem) - getPlacementGuestBytes(a, problem) || a - b)) {
+  for (const guest of [...displaced].sort(
+    (a, b) => getPlacementGuestMemoryBytes(b, problem) - getPlacementGuestMemoryBytes(a, problem) || a - b,
+  )) {
     const { bytes, allowed } = problem.guests[guest] ?? { bytes: 0, allowed: [] };
     const to = free.findIndex((capacityBytes, node) => capacityBytes >= bytes && allowed[node] === true);
     if (to < 0) missing += bytes;

@@ -3,12 +3,12 @@
  * moves.
  */
 import {
-  getPlacementGuestBytes,
+  getPlacementGuestMemoryBytes,
   canGuestBeMovedToFreeMemory,
   canGuestMoveToNode,
   type PlacementMove,
   type PlacementProblem,
-  type PlacementState,
+  type PlacementSolverState,
 } from './problem.ts';
 
 /** Ranks a node as a migration target. A lower rank is better, and ties are broken by free memory. */
@@ -22,10 +22,10 @@ export type PackingStrategy = 'even' | 'full';
 /** The maximum number of times that other guests are moved or swapped to make room for one guest that does not fit. */
 const maxShiftAttempts = 40;
 
-export class PlacementDraft {
+export class TentativeGuestPlacement {
   readonly #node: number;
   readonly #problem: PlacementProblem;
-  readonly #state: PlacementState;
+  readonly #state: PlacementSolverState;
   readonly #rank: TargetNodeRanking;
   readonly #nodeByGuest: number[];
   readonly #freeBytes: number[];
@@ -33,7 +33,7 @@ export class PlacementDraft {
   readonly #haTargets = new Map<number, number>();
   unplaced: number[] = [];
 
-  constructor(node: number, problem: PlacementProblem, state: PlacementState, rank: TargetNodeRanking) {
+  constructor(node: number, problem: PlacementProblem, state: PlacementSolverState, rank: TargetNodeRanking) {
     this.#node = node;
     this.#problem = problem;
     this.#state = state;
@@ -42,8 +42,8 @@ export class PlacementDraft {
     this.#freeBytes = [...state.freeBytes];
   }
 
-  createEmpty(): PlacementDraft {
-    return new PlacementDraft(this.#node, this.#problem, this.#state, this.#rank);
+  createEmpty(): TentativeGuestPlacement {
+    return new TentativeGuestPlacement(this.#node, this.#problem, this.#state, this.#rank);
   }
 
   placeAll(fit: PackingStrategy): void {
@@ -388,6 +388,6 @@ export class PlacementDraft {
   }
 
   #getBytes(guest: number): number {
-    return getPlacementGuestBytes(guest, this.#problem);
+    return getPlacementGuestMemoryBytes(guest, this.#problem);
   }
 }

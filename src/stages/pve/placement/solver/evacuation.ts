@@ -2,17 +2,17 @@
  * Finds a target for each guest of one node, and the order of the moves. Greedy placement is tried first. If some guests do not fit,
  * guests on other nodes are moved to free up memory.
  */
-import { PlacementDraft, type PackingStrategy, type TargetNodeRanking } from './draft.ts';
+import { TentativeGuestPlacement, type PackingStrategy, type TargetNodeRanking } from './draft.ts';
 import { MinHeap } from './min-heap.ts';
 import {
-  getPlacementGuestBytes,
+  getPlacementGuestMemoryBytes,
   canGuestBeMovedToFreeMemory,
   applyPlacementMoves,
-  clonePlacementState,
+  clonePlacementSolverState,
   canGuestMoveToNode,
   type PlacementMove,
   type PlacementProblem,
-  type PlacementState,
+  type PlacementSolverState,
 } from './problem.ts';
 
 export interface UnplacedGuests {
@@ -44,14 +44,14 @@ export function createPlacementSearchBudget(): PlacementSearchBudget {
 export function solveNodeEvacuation(
   node: number,
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
   rank: TargetNodeRanking,
   fit: PackingStrategy,
   budget: PlacementSearchBudget,
 ): EvacuationResult {
   let stuck: EvacuationResult | undefined;
   for (const strategy of fit === 'even' ? (['even', 'full'] as const) : (['full', 'even'] as const)) {
-    const draft = new PlacementDraft(node, problem, state, rank);
+    const draft = new TentativeGuestPlacement(node, problem, state, rank);
     draft.placeAll(strategy);
     stuck ??=
       draft.unplaced.length === 0
@@ -76,11 +76,11 @@ const maxGuestsToRepackFirst = 60;
 function solveByShifting(
   node: number,
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
   rank: TargetNodeRanking,
   fit: PackingStrategy,
 ): readonly PlacementMove[] | undefined {
-  const draft = new PlacementDraft(node, problem, state, rank);
+  const draft = new TentativeGuestPlacement(node, problem, state, rank);
   draft.placeAll(fit);
   draft.freeUpMemory();
   return draft.unplaced.length === 0 ? orderGuestMoves(draft.listMoves(), node, problem, state) : undefined;
@@ -99,19 +99,19 @@ const maxStepsPerChoice = 4_000;
 function solveByRepacking(
   node: number,
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
   rank: TargetNodeRanking,
   fit: PackingStrategy,
   budget: PlacementSearchBudget,
 ): readonly PlacementMove[] | undefined {
   if (budget.steps <= 0) return undefined;
-  const base = new PlacementDraft(node, problem, state, rank);
+  const base = new TentativeGuestPlacement(node, problem, state, rank);
   if (!base.createEmpty().tryPlaceHaGuests()) return undefined;
   const others = problem.guests
     .flatMap((_, guest) => (state.nodeByGuest[guest] !== node && canGuestBeMovedToFreeMemory(guest, problem) ? [guest] : []))
-    .sort((a, b) => getPlacementGuestBytes(a, problem) - getPlacementGuestBytes(b, problem) || a - b);
+    .sort((a, b) => getPlacementGuestMemoryBytes(a, problem) - getPlacementGuestMemoryBytes(b, problem) || a - b);
   const queue = new MinHeap<{ readonly choice: readonly number[]; readonly bytes: number }>((one, other) => one.bytes - other.bytes);
-  const costOf = (index: number) => getPlacementGuestBytes(others[index] ?? 0, problem);
+  const costOf = (index: number) => getPlacementGuestMemoryBytes(others[index] ?? 0, problem);
   let remainingSteps = Math.min(maxStepsPerSearch, budget.steps);
   // Sets of guests to displace are tried in order of total memory. Each set leads to two more: one adds the next larger guest, and the
   // other replaces the set's last guest with that guest.
@@ -153,9 +153,9 @@ export function orderGuestMoves(
   changes: readonly PlacementMove[],
   node: number,
   problem: PlacementProblem,
-  before: PlacementState,
+  before: PlacementSolverState,
 ): readonly PlacementMove[] | undefined {
-  const state = clonePlacementState(before);
+  const state = clonePlacementSolverState(before);
   const moves: PlacementMove[] = [];
   const applyMove = (move: PlacementMove) => {
     moves.push(move);
@@ -164,14 +164,14 @@ export function orderGuestMoves(
   let pending = [...changes].sort(
     (a, b) =>
       Number(a.from === node) - Number(b.from === node) ||
-      getPlacementGuestBytes(b.guest, problem) - getPlacementGuestBytes(a.guest, problem) ||
+      getPlacementGuestMemoryBytes(b.guest, problem) - getPlacementGuestMemoryBytes(a.guest, problem) ||
       a.guest - b.guest,
   );
   // Each guest takes at most one detour, so the loop terminates.
   const detoured = new Set<number>();
   while (pending.length > 0) {
     const waiting = pending.filter(({ from }) => from !== node);
-    const fits = ({ guest, to }: PlacementMove) => (state.freeBytes[to] ?? 0) >= getPlacementGuestBytes(guest, problem);
+    const fits = ({ guest, to }: PlacementMove) => (state.freeBytes[to] ?? 0) >= getPlacementGuestMemoryBytes(guest, problem);
     const next = waiting.length > 0 ? waiting.find(fits) : pending.find(fits);
     if (next !== undefined) {
       applyMove(next);
@@ -198,10 +198,10 @@ function findDetour(
   waiting: readonly PlacementMove[],
   detoured: ReadonlySet<number>,
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
 ): PlacementMove | undefined {
   const bySize = [...waiting].sort(
-    (a, b) => getPlacementGuestBytes(a.guest, problem) - getPlacementGuestBytes(b.guest, problem) || a.guest - b.guest,
+    (a, b) => getPlacementGuestMemoryBytes(a.guest, problem) - getPlacementGuestMemoryBytes(b.guest, problem) || a.guest - b.guest,
   );
   for (const { guest, from, to } of bySize) {
     if (detoured.has(guest)) continue;
@@ -211,7 +211,7 @@ function findDetour(
         node !== to &&
         canGuestMoveToNode(guest, node, problem, state) &&
         (!problem.oneWay || state.patched[node] !== true || state.patched[to] === true) &&
-        (state.freeBytes[node] ?? 0) >= getPlacementGuestBytes(guest, problem),
+        (state.freeBytes[node] ?? 0) >= getPlacementGuestMemoryBytes(guest, problem),
     );
     if (via >= 0) return { guest, from, to: via };
   }

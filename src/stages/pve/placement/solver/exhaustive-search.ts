@@ -4,14 +4,14 @@
  */
 import { MinHeap } from './min-heap.ts';
 import {
-  getPlacementGuestBytes,
-  clonePlacementState,
+  getPlacementGuestMemoryBytes,
+  clonePlacementSolverState,
   canGuestBeMovedToFreeMemory,
   canGuestMoveToNode,
-  createPlacementState,
+  createPlacementSolverState,
   type PlacementMove,
   type PlacementProblem,
-  type PlacementState,
+  type PlacementSolverState,
   type NodeDrainMoves,
 } from './problem.ts';
 
@@ -24,7 +24,7 @@ export type ExhaustivePlacementResult =
 const maxStates = 150_000;
 
 interface SearchState {
-  readonly placement: PlacementState;
+  readonly placement: PlacementSolverState;
   readonly movedBytes: number;
   readonly parent?: SearchState;
   readonly action?: PlacementMove | number;
@@ -38,14 +38,14 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
   const home = guests.map(({ node }) => node).join(',');
   const queue = new MinHeap<SearchState>((one, other) => one.movedBytes - other.movedBytes);
   const best = new Map<string, number>();
-  const toKey = ({ nodeByGuest, patched }: PlacementState) => `${nodeByGuest.join(',')}|${patched.map(Number).join('')}`;
+  const toKey = ({ nodeByGuest, patched }: PlacementSolverState) => `${nodeByGuest.join(',')}|${patched.map(Number).join('')}`;
   const enqueue = (state: SearchState) => {
     const key = toKey(state.placement);
     if ((best.get(key) ?? Infinity) <= state.movedBytes) return;
     best.set(key, state.movedBytes);
     queue.push(state);
   };
-  enqueue({ placement: createPlacementState(problem), movedBytes: 0 });
+  enqueue({ placement: createPlacementSolverState(problem), movedBytes: 0 });
   let tried = 0;
   for (let state = queue.pop(); state !== undefined; state = queue.pop()) {
     const { placement, movedBytes } = state;
@@ -56,7 +56,7 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
       return { kind: 'found', turns: reconstructTurns(state), movedBytes };
     for (const node of waiting) {
       if ((node === last && waiting.length > 1) || placement.nodeByGuest.includes(node)) continue;
-      const next = clonePlacementState(placement);
+      const next = clonePlacementSolverState(placement);
       next.patched[node] = true;
       next.settled[node] = true;
       enqueue({ placement: next, movedBytes, parent: state, action: node });
@@ -64,9 +64,9 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
     for (let guest = 0; guest < guests.length; guest++)
       for (let to = 0; to < nodes.length; to++) {
         const from = placement.nodeByGuest[guest] ?? to;
-        const bytes = getPlacementGuestBytes(guest, problem);
+        const bytes = getPlacementGuestMemoryBytes(guest, problem);
         if (to === from || (placement.freeBytes[to] ?? 0) < bytes || !canGuestMoveToNode(guest, to, problem, placement)) continue;
-        const next = clonePlacementState(placement);
+        const next = clonePlacementSolverState(placement);
         next.nodeByGuest[guest] = to;
         next.freeBytes[from] = (next.freeBytes[from] ?? 0) + bytes;
         next.freeBytes[to] = (next.freeBytes[to] ?? 0) - bytes;

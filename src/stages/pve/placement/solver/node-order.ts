@@ -10,7 +10,7 @@
  * Nodes whose capacity exceeds the memory of their guests come first, starting with the least guest memory. The other nodes follow,
  * starting with the largest capacity. This order minimises the peak amount of guest memory that is parked on unpatched nodes.
  */
-import { createPlacementState, type PlacementProblem } from './problem.ts';
+import { createPlacementSolverState, type PlacementProblem } from './problem.ts';
 
 /** The maximum number of candidate node orders for which all guest moves are planned. */
 const maxOrders = 24;
@@ -56,7 +56,7 @@ function listSimilarOrders(nodes: readonly number[]): readonly (readonly number[
  * Returns the minimum amount of guest memory that has to be migrated twice in a run in which guests do not move back to their original
  * nodes.
  */
-export function computeMinBytesMovedTwice(problem: PlacementProblem): number {
+export function computeMinMemoryMigratedTwice(problem: PlacementProblem): number {
   const totals = sumMemoryByNode(problem);
   return computeBytesMovedTwice(findBestOrder(problem, totals), totals);
 }
@@ -77,7 +77,7 @@ function sumMemoryByNode(problem: PlacementProblem): MemoryTotals {
     const counted = rotates ? load : capacity;
     counted[guest.node] = (counted[guest.node] ?? 0) + (rotates ? guest.bytes : -guest.bytes);
   }
-  const { freeBytes, settled } = createPlacementState(problem);
+  const { freeBytes, settled } = createPlacementSolverState(problem);
   return {
     load,
     capacity,

@@ -79,7 +79,7 @@ export interface NodeDrainMoves {
  * The solver's working state: where each guest is and how much memory is free. It is mutated in place, because copying it for each of the
  * many search steps would be too slow.
  */
-export interface PlacementState {
+export interface PlacementSolverState {
   readonly nodeByGuest: number[];
   readonly freeBytes: number[];
   /** For each node, whether it is already patched or is not part of the run. Guests on such a node do not have to migrate again. */
@@ -87,7 +87,7 @@ export interface PlacementState {
   readonly patched: boolean[];
 }
 
-export function createPlacementState({ nodes, guests, turns }: PlacementProblem): PlacementState {
+export function createPlacementSolverState({ nodes, guests, turns }: PlacementProblem): PlacementSolverState {
   const free = nodes.map((node) => node.capacityBytes);
   for (const guest of guests) free[guest.node] = (free[guest.node] ?? 0) - guest.bytes;
   return {
@@ -98,20 +98,20 @@ export function createPlacementState({ nodes, guests, turns }: PlacementProblem)
   };
 }
 
-export function clonePlacementState({ nodeByGuest, freeBytes, settled, patched }: PlacementState): PlacementState {
+export function clonePlacementSolverState({ nodeByGuest, freeBytes, settled, patched }: PlacementSolverState): PlacementSolverState {
   return { nodeByGuest: [...nodeByGuest], freeBytes: [...freeBytes], settled: [...settled], patched: [...patched] };
 }
 
-export function applyPlacementMoves(moves: readonly PlacementMove[], problem: PlacementProblem, state: PlacementState): void {
+export function applyPlacementMoves(moves: readonly PlacementMove[], problem: PlacementProblem, state: PlacementSolverState): void {
   for (const { guest, from, to } of moves) {
-    const bytes = getPlacementGuestBytes(guest, problem);
+    const bytes = getPlacementGuestMemoryBytes(guest, problem);
     state.nodeByGuest[guest] = to;
     state.freeBytes[from] = (state.freeBytes[from] ?? 0) + bytes;
     state.freeBytes[to] = (state.freeBytes[to] ?? 0) - bytes;
   }
 }
 
-export function canGuestMoveToNode(guest: number, to: number, problem: PlacementProblem, state: PlacementState): boolean {
+export function canGuestMoveToNode(guest: number, to: number, problem: PlacementProblem, state: PlacementSolverState): boolean {
   if (problem.guests[guest]?.allowed[to] !== true) return false;
   return !problem.oneWay || state.patched[state.nodeByGuest[guest] ?? 0] !== true || state.patched[to] === true;
 }
@@ -130,18 +130,18 @@ export function canGuestBeMovedToFreeMemory(guest: number, problem: PlacementPro
   return mover === 'us' && neverDisplaced !== true;
 }
 
-export function getPlacementGuestBytes(guest: number, problem: PlacementProblem): number {
+export function getPlacementGuestMemoryBytes(guest: number, problem: PlacementProblem): number {
   return problem.guests[guest]?.bytes ?? 0;
 }
 
-export function sumMovedBytes(moves: readonly PlacementMove[], problem: PlacementProblem): number {
-  return moves.reduce((sum, { guest }) => sum + getPlacementGuestBytes(guest, problem), 0);
+export function sumMigratedMemoryBytes(moves: readonly PlacementMove[], problem: PlacementProblem): number {
+  return moves.reduce((sum, { guest }) => sum + getPlacementGuestMemoryBytes(guest, problem), 0);
 }
 
 /**
  * Returns the moves that undo the given moves, in reverse order. They always fit, because each original move freed the memory that undoing
  * it needs.
  */
-export function reverseMoves(moves: readonly PlacementMove[]): readonly PlacementMove[] {
+export function reverseGuestMoves(moves: readonly PlacementMove[]): readonly PlacementMove[] {
   return moves.map(({ guest, from, to }) => ({ guest, from: to, to: from })).reverse();
 }

@@ -2,7 +2,7 @@
  * Chooses the order of the nodes and a target for each guest. It minimises the migrated memory and ensures that every move fits, including
  * the moves back. The result is deterministic.
  */
-import { findMemoryShortage, computeMinMovedBytes, type MemoryShortage } from './bounds.ts';
+import { findMemoryShortage, computeMinMigratedMemoryBytes, type MemoryShortage } from './bounds.ts';
 import type { PackingStrategy, TargetNodeRanking } from './draft.ts';
 import { createPlacementSearchBudget, solveNodeEvacuation, type PlacementSearchBudget, type UnplacedGuests } from './evacuation.ts';
 import { searchAllPlacements } from './exhaustive-search.ts';
@@ -10,12 +10,12 @@ import { listCandidateNodeOrders } from './node-order.ts';
 import {
   applyPlacementMoves,
   isMovedBackByHa,
-  sumMovedBytes,
-  reverseMoves,
-  createPlacementState,
+  sumMigratedMemoryBytes,
+  reverseGuestMoves,
+  createPlacementSolverState,
   type PlacementMove,
   type PlacementProblem,
-  type PlacementState,
+  type PlacementSolverState,
   type NodeDrainMoves,
 } from './problem.ts';
 
@@ -29,7 +29,7 @@ export type PlacementSolution =
 export function solvePlacement(problem: PlacementProblem): PlacementSolution {
   const shortage = findMemoryShortage(problem);
   if (shortage !== undefined) return { kind: 'impossible', ...shortage };
-  const boundBytes = computeMinMovedBytes(problem);
+  const boundBytes = computeMinMigratedMemoryBytes(problem);
   const attempt = solvePlacementWithHeuristics(problem, boundBytes);
   if (attempt.kind === 'planned') return { ...attempt, boundBytes };
   const exhaustiveResult = searchAllPlacements(problem);
@@ -52,13 +52,13 @@ type HeuristicResult =
 
 /** Plans a run in which guests move back after each node is patched. Guests that were moved to make room for them move back too. */
 function solveWithReturn(problem: PlacementProblem): HeuristicResult {
-  const state = createPlacementState(problem);
+  const state = createPlacementSolverState(problem);
   const budget = createPlacementSearchBudget();
   const turns: NodeDrainMoves[] = [];
   for (const node of [...problem.turns].sort((a, b) => Number(a === problem.last) - Number(b === problem.last))) {
     const evacuation = solveNodeEvacuation(node, problem, state, () => 0, 'even', budget);
     if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
-    turns.push({ node, out: evacuation.moves, back: reverseMoves(evacuation.moves) });
+    turns.push({ node, out: evacuation.moves, back: reverseGuestMoves(evacuation.moves) });
     state.settled[node] = true;
     state.patched[node] = true;
   }
@@ -89,7 +89,7 @@ function solveInOrder(
   problem: PlacementProblem,
   budget: PlacementSearchBudget,
 ): HeuristicResult {
-  const state = createPlacementState(problem);
+  const state = createPlacementSolverState(problem);
   const turns: NodeDrainMoves[] = [];
   for (const [index, node] of order.entries()) {
     const evacuation = solveNodeEvacuation(node, problem, state, rankTargets(index, order, state), fit, budget);
@@ -109,7 +109,7 @@ function solveInOrder(
  * Ranks the nodes as migration targets. Patched nodes rank first. Unpatched nodes rank higher the later they are drained, because more
  * memory will be free by the time their guests have to migrate again.
  */
-function rankTargets(index: number, order: readonly number[], state: PlacementState): TargetNodeRanking {
+function rankTargets(index: number, order: readonly number[], state: PlacementSolverState): TargetNodeRanking {
   const positions = new Map(order.map((node, position) => [node, position]));
   return (node) => (state.settled[node] === true ? 0 : 1 + order.length - Math.max(index, positions.get(node) ?? index));
 }
@@ -122,14 +122,14 @@ function planHaFailback(
   node: number,
   out: readonly PlacementMove[],
   problem: PlacementProblem,
-  state: PlacementState,
+  state: PlacementSolverState,
 ): readonly PlacementMove[] | undefined {
   const back = out
     .filter(({ guest, from }) => isMovedBackByHa(guest, problem) && from === node)
     .map(({ guest, from, to }) => ({ guest, from: to, to: from }));
-  return sumMovedBytes(back, problem) <= (state.freeBytes[node] ?? 0) ? back : undefined;
+  return sumMigratedMemoryBytes(back, problem) <= (state.freeBytes[node] ?? 0) ? back : undefined;
 }
 
 function sumTurnBytes(turns: readonly NodeDrainMoves[], problem: PlacementProblem): number {
-  return turns.reduce((sum, { out, back }) => sum + sumMovedBytes(out, problem) + sumMovedBytes(back, problem), 0);
+  return turns.reduce((sum, { out, back }) => sum + sumMigratedMemoryBytes(out, problem) + sumMigratedMemoryBytes(back, problem), 0);
 }

@@ -1,6 +1,6 @@
 /** Tests the findings for guests that need a file or device that not every node has. */
 import type { GuestConfig, GuestFacts, RequiredHostPath } from '../../../../../src/model/guests/guest.ts';
-import type { PathFacts } from '../../../../../src/model/cluster/node.ts';
+import type { FileTypeAndPermissions } from '../../../../../src/model/cluster/node.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
 import { config, guest, node, clusterState, volume } from '../../../../builders.ts';
 import { kernelPending, testCheck, type CheckInput } from '../check-table.ts';
@@ -9,8 +9,8 @@ const missing = { kind: 'missing', executable: false } as const;
 const script = { kind: 'file', executable: true } as const;
 
 /** The path exists on pve1, and `there` gives its state on the other nodes. */
-function only(name: string, path: string, there: PathFacts, ...guests: readonly GuestFacts[]): CheckInput {
-  const files = (file: PathFacts) => ({ pending: kernelPending, files: { [name]: knownValue({ path, ...file }) } });
+function only(name: string, path: string, there: FileTypeAndPermissions, ...guests: readonly GuestFacts[]): CheckInput {
+  const files = (file: FileTypeAndPermissions) => ({ pending: kernelPending, files: { [name]: knownValue({ path, ...file }) } });
   return {
     snapshot: clusterState({
       nodes: [node('pve1', { facts: files(script) }), node('pve2', { facts: files(there) }), node('pve3', { facts: files(there) })],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { generatePlacementProblem } from '../../../../../bench/random-cluster.ts';
-import { computeMinMovedBytes, simulateGreedyMoves } from '../../../../../src/stages/pve/placement/solver/bounds.ts';
+import { computeMinMigratedMemoryBytes, simulateGreedyMoves } from '../../../../../src/stages/pve/placement/solver/bounds.ts';
 import type { PlacementGuest, PlacementProblem, PlacementAffinityRule } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 import { solvePlacement } from '../../../../../src/stages/pve/placement/solver/solve.ts';
 import { listSelectedSeeds, runsAllTestCases } from '../../../../test-sampling.ts';
@@ -204,8 +204,8 @@ test('never beats the lower bound, while unplanned moves cost more or strand gue
     const plan = solvePlacement(of);
     const naive = simulateGreedyMoves(of, of.turns);
     if (plan.kind !== 'planned') continue;
-    assert.ok(plan.movedBytes >= computeMinMovedBytes(of));
-    assert.ok(naive.stranded.length > 0 || naive.movedBytes >= computeMinMovedBytes(of));
+    assert.ok(plan.movedBytes >= computeMinMigratedMemoryBytes(of));
+    assert.ok(naive.stranded.length > 0 || naive.movedBytes >= computeMinMigratedMemoryBytes(of));
     if (naive.stranded.length > 0 || naive.movedBytes > plan.movedBytes) worse += 1;
   }
   assert.ok(!runsAllTestCases || worse > 20, `only ${worse}`);
