@@ -36,7 +36,7 @@ export interface StorageOutage {
    */
   readonly moves: boolean;
   readonly storages: readonly string[];
-  readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: GuestOutcomeInStorageOutage }[];
+  readonly consumers: readonly { readonly guest: GuestFacts; readonly outcome: GuestOutcomeInStorageOutage }[];
 }
 
 /**
@@ -64,7 +64,7 @@ export function forecastStorageOutages(
     const providerWay = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
     const consumers = listGuestsUsingMachineStorage(identity, cluster).map((guest) => ({
       guest,
-      fate: decideConsumerOutcome(providerWay, {
+      outcome: decideConsumerOutcome(providerWay, {
         way: chooseEvacuationMethod(guest, cluster, config),
         isLocal: guest.node === node.name,
         votes: providesQuorumVote(guestToMachineIdentity(guest), cluster),
@@ -73,7 +73,7 @@ export function forecastStorageOutages(
     if (consumers.length === 0) continue;
     const storages = listStoragesServedByMachine(identity, cluster);
     outages.push({ ...(provider === undefined ? {} : { provider }), moves: evacuationNeedsTargetNode(providerWay), storages, consumers });
-    for (const { guest, fate } of consumers) if (fate === 'stopped') providers.add(guest);
+    for (const { guest, outcome } of consumers) if (outcome === 'stopped') providers.add(guest);
   }
   return outages;
 }
@@ -102,5 +102,7 @@ export function listGuestsToStopForStorageOutage(
   config: GuestPolicyConfig,
 ): readonly GuestFacts[] {
   const consumers = forecastStorageOutages(node, cluster, config).flatMap((outage) => outage.consumers);
-  return [...new Set(consumers.filter(({ guest, fate }) => fate === 'stopped' && guest.node !== node.name).map(({ guest }) => guest))];
+  return [
+    ...new Set(consumers.filter(({ guest, outcome: fate }) => fate === 'stopped' && guest.node !== node.name).map(({ guest }) => guest)),
+  ];
 }

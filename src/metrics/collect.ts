@@ -102,8 +102,8 @@ export function buildMetrics(
     snapshot,
     machines = [],
     lastRun,
-    carried: isRunActive,
-    coming: forecast,
+    isExecuting: isRunActive,
+    nextRun: forecast,
   }: {
     readonly version: string;
     /** The `web_address` setting of the configuration. */
@@ -112,8 +112,8 @@ export function buildMetrics(
     readonly machines?: readonly MachinePatchStatus[];
     readonly lastRun?: RunState;
     /** True if the most recent run is currently being executed by a proxroll process. */
-    readonly carried: boolean;
-    readonly coming?: NextRunForecast;
+    readonly isExecuting: boolean;
+    readonly nextRun?: NextRunForecast;
   },
 ): ClusterMetrics {
   const { lastSuccessMs, refusedAtMs } = history;

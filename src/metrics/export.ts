@@ -75,11 +75,11 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         const before = await readMetricsHistory(store);
         const after = await update(before);
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
-        const common = { version: runtime.version, web: runtime.config.web_address, machines, carried: true };
+        const common = { version: runtime.version, web: runtime.config.web_address, machines, isExecuting: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
         await write(
           await formatPrometheusMetrics(
-            buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, coming: forecast }), ...run }),
+            buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, nextRun: forecast }), ...run }),
           ),
         );
       })
@@ -169,8 +169,8 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   if (!isRunActive) await writeMetricsHistory(store, history);
   const machines = await readMachineConditions(runtime, clusterState);
   const forecast = await readNextRunForecast(runtime, clusterState);
-  const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, carried: isRunActive };
-  return buildMetrics(history, { ...common, ...omitUndefined({ lastRun, coming: forecast }) });
+  const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, isExecuting: isRunActive };
+  return buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
 }
 
 /**

@@ -30,7 +30,7 @@ export interface DnsQuestion {
   readonly server: ServerAddress;
   readonly name: string;
   readonly type: 'A' | 'NS';
-  readonly over: 'udp' | 'tcp';
+  readonly transport: 'udp' | 'tcp';
 }
 
 export interface DnsAnswer {

@@ -86,7 +86,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const login = await getLogin(ticket, request.from);
     if (login.kind === 'silent') return buildHtmlResponse(503, renderAccessDeniedPage('silent', host, login.why));
     if (login.kind !== 'person') return buildHtmlResponse(401, renderAccessDeniedPage(login.kind, host, ''));
-    const { person } = login;
+    const { account: person } = login;
     if (getClusterVisibility(person.permissions) === 'none')
       return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, person);
@@ -214,9 +214,9 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
           while (!disconnected.aborted) {
             const login = await getLogin(ticket, from);
             // The `login` event makes the browser reload the page, which removes any content that the account may no longer see.
-            if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.person.permissions)) return send('login', '');
-            ({ permissions } = login.person);
-            const { data, viewer, views } = await openView(login.person, ticket, from);
+            if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.account.permissions)) return send('login', '');
+            ({ permissions } = login.account);
+            const { data, viewer, views } = await openView(login.account, ticket, from);
             const parts = Object.entries(views.home(data, viewer)).map(([id, { source }]) => [id, source] as const);
             for (const [id, source] of parts) if (sentSections[id] !== source) sendEvent(id, source);
             if (clock.elapsed() - sentMs >= keepAliveMs) sendEvent('alive', '');

@@ -26,7 +26,7 @@ const summarize = (seen: ClusterState, by_vmid: Readonly<Record<number, GuestPol
     provider: provider?.vmid,
     moves,
     storages,
-    fates: consumers.map(({ guest: { vmid }, fate }) => `${vmid} ${fate}`),
+    fates: consumers.map(({ guest: { vmid }, outcome: fate }) => `${vmid} ${fate}`),
   }));
 
 const fates: readonly (readonly [server: GuestPolicy, consumer: GuestPolicy, node: string, isHa: boolean, GuestOutcomeInStorageOutage])[] =

@@ -37,7 +37,7 @@ test('a finished run must be told with its result, what it moved and whom it int
     buildMetrics(addRunToMetricsHistory(empty, toRunState(untilFinished)), {
       version: '1',
       lastRun: toRunState(untilFinished),
-      carried: false,
+      isExecuting: false,
     }),
   );
   for (const line of [
@@ -59,7 +59,7 @@ test('a run that waits must be told with since when and what is on loan, and be 
     buildMetrics(addRunToMetricsHistory(empty, toRunState(untilPaused)), {
       version: '1',
       lastRun: toRunState(untilPaused),
-      carried: false,
+      isExecuting: false,
     }),
   );
   assert.ok(lines.includes('proxroll_run_paused{cluster="homelab"} 1'));
@@ -75,7 +75,7 @@ test('a run in which a machine failed must be neither finished nor a success', a
     { type: 'node.done', node: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
   ];
   const state = toRunState([...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)]);
-  const lines = await linesOf(buildMetrics(addRunToMetricsHistory(empty, state), { version: '1', lastRun: state, carried: false }));
+  const lines = await linesOf(buildMetrics(addRunToMetricsHistory(empty, state), { version: '1', lastRun: state, isExecuting: false }));
   assert.ok(lines.includes('proxroll_last_run_result{result="incomplete",cluster="homelab"} 1'));
   assert.ok(lines.includes('proxroll_last_run_result{result="finished",cluster="homelab"} 0'));
   assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
@@ -111,7 +111,7 @@ for (const [which, config, isScheduled, left] of unplanned)
       due,
       isScheduled,
     );
-    const lines = await linesOf(buildMetrics(empty, { version: '1', snapshot: due, carried: false, coming }));
+    const lines = await linesOf(buildMetrics(empty, { version: '1', snapshot: due, isExecuting: false, nextRun: coming }));
     const told = lines.flatMap((line) => /^proxroll_reboot_unplanned\{stage="pve",machine="(\w+)",.*\} 1$/.exec(line)?.[1] ?? []);
     assert.deepEqual(told, left);
   });
@@ -123,7 +123,7 @@ test('the restart of another machine must be told likewise: skipped, or without 
     { machine: 'ct 112 (wiki)', stage: 'guests', restartDue: false, restartLeft: true, packages: 0 },
   ];
   const left = async (isScheduled: boolean) =>
-    (await linesOf(buildMetrics(empty, { version: '1', machines, carried: false, coming: { isScheduled, reboots: [] } }))).flatMap(
+    (await linesOf(buildMetrics(empty, { version: '1', machines, isExecuting: false, nextRun: { isScheduled, reboots: [] } }))).flatMap(
       (line) => /^proxroll_reboot_unplanned\{.*machine="ct (\d+) .*\} 1$/.exec(line)?.[1] ?? [],
     );
   assert.deepEqual([await left(true), await left(false)], [['110'], ['110', '111']]);
@@ -137,11 +137,16 @@ const carriers: readonly [carried: boolean, failedRun: string | undefined, resul
 for (const [carried, failedRun, result] of carriers)
   test(`a run under way that is ${carried ? '' : 'not '}carried${failedRun === undefined ? '' : ' and has failed'} must be ${result}`, () => {
     const remembered = { ...empty, ...(failedRun === undefined ? {} : { failedRun }) };
-    assert.equal(buildMetrics(remembered, { version: '1', lastRun: toRunState(untilReboot), carried }).lastRun?.result, result);
+    assert.equal(
+      buildMetrics(remembered, { version: '1', lastRun: toRunState(untilReboot), isExecuting: carried }).lastRun?.result,
+      result,
+    );
   });
 
 test('what each node waits for must be told, and nothing of a node that does not answer', async () => {
-  const lines = await linesOf(buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', snapshot: seen, carried: false }));
+  const lines = await linesOf(
+    buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', snapshot: seen, isExecuting: false }),
+  );
   const of = (node: string): readonly string[] =>
     lines.flatMap((line) => (line.includes(`node="${node}"`) ? [line.replace(/node="\w+",|,?cluster="\w+"/g, '')] : []));
   assert.deepEqual(of('pve1'), [
@@ -186,14 +191,17 @@ test('an older run that is read again must not undo a newer one', () => {
 });
 
 test('a site without any run must be told too', async () => {
-  const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: seen, carried: false }));
+  const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: seen, isExecuting: false }));
   assert.match(text, /^proxroll_run_in_progress\{.*\} 0$/m);
   assert.doesNotMatch(text, /proxroll_last_run|NaN|undefined/);
 });
 
 test('names of nodes and clusters must be escaped', async () => {
   const odd = { ...seen, membership: { kind: 'cluster', name: 'a"b\\c', quorum: unknownValue('') } } as const;
-  assert.match(await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: odd, carried: false })), /cluster="a\\"b\\\\c"/);
+  assert.match(
+    await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: odd, isExecuting: false })),
+    /cluster="a\\"b\\\\c"/,
+  );
 });
 
 test('promtool must have nothing against the figures', { skip: missing('promtool') }, async () => {
@@ -202,7 +210,7 @@ test('promtool must have nothing against the figures', { skip: missing('promtool
     toRunState(untilPaused),
   );
   const text = await formatPrometheusMetrics(
-    buildMetrics(remembered, { version: '1', snapshot: seen, lastRun: toRunState(untilPaused), carried: false }),
+    buildMetrics(remembered, { version: '1', snapshot: seen, lastRun: toRunState(untilPaused), isExecuting: false }),
   );
   assert.ok(text.endsWith('\n') && !text.includes('\r'));
   assert.deepEqual(ran('promtool', ['check', 'metrics'], text), { exit: 0, out: '' });

@@ -17,7 +17,9 @@ export function createNetworkProbeClient(random: RandomSource): NetworkProbe {
         const id = Number.parseInt(random.hex(2), 16);
         const { name, type } = question;
         const packet: Packet = { type: 'query', id, flags: recursionDesiredFlag, questions: [{ type, name }] };
-        const response = await (question.over === 'udp' ? queryOverUdp(question, packet, signal) : queryOverTcp(question, packet, signal));
+        const response = await (question.transport === 'udp'
+          ? queryOverUdp(question, packet, signal)
+          : queryOverTcp(question, packet, signal));
         return { code: (response as { readonly rcode?: string }).rcode ?? 'NOERROR', records: response.answers?.length ?? 0 };
       }),
     fetchCertificateChain: (name, server, deadlineMs) =>

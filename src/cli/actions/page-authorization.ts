@@ -27,7 +27,7 @@ export async function performWebUiActionIfAuthorized(
   if (login.kind === 'silent')
     return { refused: 'your permissions could not be checked with Proxmox VE', seen: login.why, next: 'try again in a minute' };
   if (login.kind !== 'person') return { refused: 'Proxmox VE did not accept your login', next: 'log in to Proxmox VE again' };
-  const { name, permissions } = login.person;
+  const { name, permissions } = login.account;
   session.globals = { ...session.globals, caller: name };
   let answer: WebUiActionResult;
   try {
@@ -45,7 +45,7 @@ export async function performWebUiActionIfAuthorized(
   } catch (error) {
     answer = toRefusal(error);
   }
-  return redactAnswer(session, answer, wish, login.person);
+  return redactAnswer(session, answer, wish, login.account);
 }
 
 async function loadScope(session: CliSession, wish: WebUiAction): Promise<PermissionScope> {

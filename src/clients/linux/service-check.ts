@@ -28,7 +28,7 @@ export async function probeServiceAndGetFailure(
     case 'tcp':
       return captureFailure(() => ports.net.connect({ host, port }, checkTimeoutMs));
     case 'dns': {
-      const question: DnsQuestion = { server: { host, port }, name: wanted, type: 'A', over: 'udp' };
+      const question: DnsQuestion = { server: { host, port }, name: wanted, type: 'A', transport: 'udp' };
       return captureFailure(async () => {
         const { code, records } = await ports.net.lookUp(question, checkTimeoutMs);
         return code === 'NOERROR' && records > 0 ? undefined : `the DNS response was ${code} with ${records} records`;
@@ -48,8 +48,8 @@ export async function probeServiceAndGetFailure(
 }
 
 /** Checks whether a DNS server responds. The query asks for the root name servers, because every resolver can answer that. */
-export async function isDnsServerResponding(host: string, over: DnsQuestion['over'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
-  const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', over };
+export async function isDnsServerResponding(host: string, over: DnsQuestion['transport'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
+  const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', transport: over };
   return (
     (await captureFailure(async () => ((await net.lookUp(question, checkTimeoutMs)).code === 'NOERROR' ? undefined : 'it refuses'))) ===
     undefined

@@ -32,19 +32,19 @@ export function coerceConfigValues(value: unknown): unknown {
 /** A tree of pending edits that mirrors the configuration. Each tree node either replaces a value or holds the edits to its children. */
 interface ChangeTree {
   replacement?: { readonly value: unknown };
-  readonly below: Map<string, ChangeTree>;
+  readonly children: Map<string, ChangeTree>;
 }
 
 function collectChanges(issues: readonly z.core.$ZodIssue[], config: unknown): ChangeTree {
-  const root: ChangeTree = { below: new Map() };
+  const root: ChangeTree = { children: new Map() };
   for (const issue of issues.flatMap((convertEntry) => flattenUnionIssue(convertEntry))) {
     const rawValue = getValueAtPath(config, issue.path);
     const value = coerceValue(issue, rawValue);
     if (value === rawValue) continue;
     let node = root;
     for (const part of issue.path.map(String)) {
-      const below = node.below.get(part) ?? { below: new Map<string, ChangeTree>() };
-      node.below.set(part, below);
+      const below = node.children.get(part) ?? { children: new Map<string, ChangeTree>() };
+      node.children.set(part, below);
       node = below;
     }
     node.replacement ??= { value };
@@ -58,7 +58,7 @@ function flattenUnionIssue(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[]
   return issue.errors.flat().flatMap((inner) => flattenUnionIssue({ ...inner, path: [...issue.path, ...inner.path] }));
 }
 
-function applyChanges(value: unknown, { replacement: instead, below }: ChangeTree): unknown {
+function applyChanges(value: unknown, { replacement: instead, children: below }: ChangeTree): unknown {
   if (instead !== undefined) return instead.value;
   if (below.size === 0) return value;
   const convertEntry = (entry: unknown, key: string): unknown => {

@@ -76,7 +76,7 @@ export function toMachineFailure(machine: string, error: unknown, context: RunCo
 }
 
 function affectsWholeRun(error: unknown): boolean {
-  if (error instanceof PauseError) return getPauseCodeProperties(error.code).whole === true;
+  if (error instanceof PauseError) return getPauseCodeProperties(error.code).affectsWholeRun === true;
   return error instanceof ProcessStoppedError || error instanceof CancelRequestedError || error instanceof DiskFullError;
 }
 

@@ -4,7 +4,7 @@ interface PauseTraits {
   /** True if the problem was detected before an upgrade or reboot started. */
   readonly gate?: true;
   /** True if the pause affects the whole run and not only the current machine. */
-  readonly whole?: true;
+  readonly affectsWholeRun?: true;
   /** True if the node could not be drained. The configuration may let the run continue without that node. */
   readonly stuck?: true;
   /** The severity of the notification, which defaults to `error`. */
@@ -42,11 +42,11 @@ const traitsByPauseCode = {
   'balancer.failed': {},
   'host.silent': {},
   'foreign.unparsable': {},
-  'window.closed': { whole: true, severity: 'warning' },
-  'run.deadline': { whole: true, severity: 'warning' },
-  'lock.lost': { whole: true },
-  'cluster.unready': { whole: true },
-  asked: { whole: true, severity: 'info' },
+  'window.closed': { affectsWholeRun: true, severity: 'warning' },
+  'run.deadline': { affectsWholeRun: true, severity: 'warning' },
+  'lock.lost': { affectsWholeRun: true },
+  'cluster.unready': { affectsWholeRun: true },
+  asked: { affectsWholeRun: true, severity: 'info' },
 } as const satisfies Readonly<Record<string, PauseTraits>>;
 
 export type PauseCode = keyof typeof traitsByPauseCode;

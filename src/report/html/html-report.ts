@@ -123,7 +123,7 @@ function renderReportSection({ id, title, tables, note, empty }: ReportSection):
   );
 }
 
-function renderReportTable({ caption, columns, rows, summary, isFolded, below = '' }: ReportTable): SafeHtml {
+function renderReportTable({ caption, columns, rows, summary, isFolded, footnote: below = '' }: ReportTable): SafeHtml {
   const cells = rows.map((row) => row.map((cell, index) => renderCell(cell, columns[index]?.kind === 'long')));
   const whole = renderHtmlTable(
     caption,

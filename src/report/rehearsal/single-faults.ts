@@ -19,7 +19,7 @@ export interface FaultInjectionTableRow {
   readonly lost: string;
   readonly next: string;
   /** The `--fail` arguments that reproduce each of these faults. */
-  readonly words: readonly string[];
+  readonly failArguments: readonly string[];
 }
 
 /** `scenario` is the path of the rehearsed scenario file. It is missing if a copy of the real cluster was rehearsed. */
@@ -37,7 +37,7 @@ export function formatFaultInjectionResults(
   return [
     ...formatTable(
       [{ title: 'WHAT GOES WRONG', maxWidth: 40 }, { title: 'AT', maxWidth: 24 }, { title: 'THE RUN', maxWidth: 40 }, { title: 'LOST' }],
-      rows.map((row) => ({ cells: [`${row.who} ${row.faults.join(', ')}`, row.steps.join(', '), row.run, row.lost], below: row.next })),
+      rows.map((row) => ({ cells: [`${row.who} ${row.faults.join(', ')}`, row.steps.join(', '), row.run, row.lost], footnote: row.next })),
       width,
     ),
     '',
@@ -58,7 +58,7 @@ export function formatFaultInjectionResults(
       ? []
       : wrapWithIndent(
           '',
-          `To see one of them in full: proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].words[0] ?? ''}'`,
+          `To see one of them in full: proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].failArguments[0] ?? ''}'`,
           width,
         )),
     '',
@@ -123,7 +123,7 @@ function mergeRows(
   for (const row of rows) {
     const key = [...getKey(row), row.lost].join('\n');
     const before = byKey.get(key);
-    byKey.set(key, before === undefined ? row : { ...join(before, row), words: [...before.words, ...row.words] });
+    byKey.set(key, before === undefined ? row : { ...join(before, row), failArguments: [...before.failArguments, ...row.failArguments] });
   }
   return [...byKey.values()];
 }
@@ -138,7 +138,7 @@ function toFaultRow(outcome: InjectedFaultOutcome): FaultInjectionTableRow {
     run,
     lost: broken.length > 0 ? 'SEE BELOW' : guestsDown.length > 0 ? 'guests stop' : 'nothing',
     next,
-    words: [words],
+    failArguments: [words],
   };
 }
 

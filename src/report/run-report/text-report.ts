@@ -62,7 +62,7 @@ function formatTotals({ totals, nodes }: RunReport): string {
 }
 
 /** Prints each row as a paragraph without column titles if the table has only two columns, contains prose or is too wide for the screen. */
-function formatReportTable({ summary, isProse, columns, rows, below = '' }: ReportTable, width: number): readonly string[] {
+function formatReportTable({ summary, isProse, columns, rows, footnote: below = '' }: ReportTable, width: number): readonly string[] {
   if (rows.length === 0) return [];
   const cells = rows.map((row) => row.map(toPlainText));
   const indent = summary === undefined ? '  ' : '    ';

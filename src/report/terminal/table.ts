@@ -12,7 +12,7 @@ export interface TextTableColumn {
 export interface TextTableRow {
   readonly cells: readonly string[];
   /** Advice that is printed below the row, across the full width of the table. */
-  readonly below?: string;
+  readonly footnote?: string;
 }
 
 const gap = 2;
@@ -27,7 +27,7 @@ export function formatTable(columns: readonly TextTableColumn[], rows: readonly 
   const widths = shrinkColumns(wanted, width);
   return [
     ...formatRow(titles, widths),
-    ...rows.flatMap(({ cells, below = '' }) => [
+    ...rows.flatMap(({ cells, footnote: below = '' }) => [
       ...formatRow(cells, widths),
       ...(below === '' ? [] : wrapWithIndent('    next: ', below, width)),
     ]),

@@ -90,7 +90,7 @@ export async function readExporterState(
   const setup = knownSetup === undefined ? await readExporterInstallationState(hostShell, kind) : knownValue(knownSetup);
   if (!setup.known) return setup;
   const { service } = setup.value;
-  if (service.is !== 'running') return knownValue({ ...setup.value, commandLine: '', answer: noMetricsResponse });
+  if (service.status !== 'running') return knownValue({ ...setup.value, commandLine: '', answer: noMetricsResponse });
   const { address, port } = getExporterListenAddress(kind, flags, setup.value);
   const runtimeFacts = await runQueries(hostShell, {
     commandLine: processCommandLineQuery(service.pid),
@@ -176,9 +176,9 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
   const { service, listeners, answer, defaults = '' } = state;
   const wanted = getExporterListenAddress(kind, flags, state);
   const where = formatExporterListenAddress(kind, flags, state);
-  if (service.is === 'failed') return 'the exporter service has failed';
-  if (service.is === 'trying') return 'the exporter service keeps crashing';
-  if (service.is === 'down') return 'the exporter service is not running';
+  if (service.status === 'failed') return 'the exporter service has failed';
+  if (service.status === 'trying') return 'the exporter service keeps crashing';
+  if (service.status === 'down') return 'the exporter service is not running';
   const ownSockets = listeners
     .filter(({ program }) => isExporterProgram(kind, program))
     .flatMap(({ place }) => parseSocketAddress(place) ?? []);

@@ -137,7 +137,7 @@ function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefi
 function listPlannedChanges(id: ExporterRef, state: ExporterState): readonly string[] {
   const { kind, flags } = id;
   const where = `on ${formatExporterListenAddress(kind, flags, state)}`;
-  if (state.package.is !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
+  if (state.package.status !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
   const needsConfiguring =
     Object.keys(getExporterFilesToWrite(id, state)).length > 0 ||
     !exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine) ||
@@ -158,7 +158,7 @@ function planExporter(
     const { guest } = exporterHost;
     return { ...createMachineStep(name, title, stepWord, handler, why), exporter: id, ...(guest === undefined ? {} : { guest }) };
   };
-  const isNew = state.package.is !== 'whole';
+  const isNew = state.package.status !== 'whole';
   return {
     stage: name,
     node: title,
@@ -222,7 +222,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
   readPatchStatus: async (runtime, cluster) =>
     (await discoverExporters(runtime, cluster)).flatMap(({ title: machine, found }) => {
       if ('why' in found) return [];
-      const packages = found.state.package.is === 'whole' ? 0 : 1;
+      const packages = found.state.package.status === 'whole' ? 0 : 1;
       return [{ machine, stage: name, packages, security: 0, restartDue: false }];
     }),
   // The exporter is skipped if patching its machine failed earlier in this run.

@@ -80,28 +80,30 @@ function planServerSteps(
   if (!hasClients) return {};
   return {
     before: [
-      { word: 'quiet', why: 'waiting until the server is idle', handler: waitForIdleStorageServerHandler, ...forGuests },
+      { shortKind: 'quiet', why: 'waiting until the server is idle', handler: waitForIdleStorageServerHandler, ...forGuests },
       ...(dependants.length === 0
         ? []
         : [
             {
-              word: 'shut-guests',
+              shortKind: 'shut-guests',
               why: 'shutting down the guests whose disks are on this machine',
               handler: shutDownDependentGuestsHandler,
               dependants,
             },
           ]),
-      { word: 'close', why: 'taking the server offline so that no new jobs start', handler: takeStorageServerOfflineHandler },
+      { shortKind: 'close', why: 'taking the server offline so that no new jobs start', handler: takeStorageServerOfflineHandler },
     ],
     afterUpgrade:
-      kind === 'omv' ? [{ word: 'settings', why: 'applying the settings that the upgrade changed', handler: applyOmvSettingsHandler }] : [],
-    afterRestart: [{ word: 'open', why: `bringing ${machine.name} back online`, handler: bringStorageServerOnlineHandler }],
+      kind === 'omv'
+        ? [{ shortKind: 'settings', why: 'applying the settings that the upgrade changed', handler: applyOmvSettingsHandler }]
+        : [],
+    afterRestart: [{ shortKind: 'open', why: `bringing ${machine.name} back online`, handler: bringStorageServerOnlineHandler }],
     afterVerification:
       dependants.length === 0
         ? []
         : [
             {
-              word: 'start-guests',
+              shortKind: 'start-guests',
               why: 'starting the guests whose disks are on this machine',
               handler: startDependentGuestsHandler,
               dependants,

@@ -130,7 +130,7 @@ export interface StageSpecificPatchStepsByPhase {
 }
 
 export interface StageSpecificPatchStep {
-  readonly word: string;
+  readonly shortKind: string;
   readonly why: string;
   readonly handler: MachineStepHandler;
   readonly dependants?: readonly StorageDependentGuest[];
@@ -173,7 +173,7 @@ export function planMachinePatching(
       ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
       : []),
   ];
-  const extraStep = ({ word, why, handler, dependants }: StageSpecificPatchStep): MachineStep => {
+  const extraStep = ({ shortKind: word, why, handler, dependants }: StageSpecificPatchStep): MachineStep => {
     return {
       ...createMachineStep(stage, node, word, handler, why),
       ...getMachineId(machine),
@@ -181,7 +181,7 @@ export function planMachinePatching(
     };
   };
   const step = (word: keyof typeof steps, why: string, more: Partial<MachineStep> = {}): MachineStep => {
-    return { ...extraStep({ word, why, handler: steps[word] }), ...more };
+    return { ...extraStep({ shortKind: word, why, handler: steps[word] }), ...more };
   };
   const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
   const mayRestart = settings.reboot !== 'never' && !isHaManagedContainer(machine);

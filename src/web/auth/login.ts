@@ -15,7 +15,7 @@ export interface WebAccount {
 }
 
 export type LoginResult =
-  | { readonly kind: 'person'; readonly person: WebAccount }
+  | { readonly kind: 'person'; readonly account: WebAccount }
   /**
    * The user is not logged in. The kind `half` means that two-factor authentication is incomplete, and `over` means that the ticket has
    * expired.
@@ -44,7 +44,7 @@ export async function verifyLogin(
   const client = createPveAccessApi(http, ticket, clientAddress, api);
   try {
     const permissions = await (parsed.user === 'root@pam' ? loadRootPermissions(client) : loadPermissions(client, listResources));
-    return { kind: 'person', person: { name: parsed.user, permissions } };
+    return { kind: 'person', account: { name: parsed.user, permissions } };
   } catch (error) {
     if (error instanceof TicketRejectedError) return { kind: 'refused' };
     if (error instanceof PveApiUnavailableError) return { kind: 'silent', why: error.message };

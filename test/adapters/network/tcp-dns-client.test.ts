@@ -54,8 +54,8 @@ describe('a name server on this machine', () => {
     tcp.close();
   });
 
-  const ask = (name: string, over: DnsQuestion['over'], deadlineMs = 5000) =>
-    net.lookUp({ server: { host: '127.0.0.1', port }, name, type: 'A', over }, deadlineMs);
+  const ask = (name: string, over: DnsQuestion['transport'], deadlineMs = 5000) =>
+    net.lookUp({ server: { host: '127.0.0.1', port }, name, type: 'A', transport: over }, deadlineMs);
 
   for (const over of ['udp', 'tcp'] as const) {
     test(`must be heard over ${over}, also where it knows no such name`, async () => {
@@ -83,7 +83,7 @@ describe('a name server on this machine', () => {
     await new Promise((resolve) => empty.close(resolve));
     await assert.rejects(net.connect({ host: '127.0.0.1', port: free }, 5000), /127\.0\.0\.1 port \d+: connect ECONNREFUSED/);
     await assert.rejects(
-      net.lookUp({ server: { host: '127.0.0.1', port: free }, name: 'x', type: 'A', over: 'udp' }, 5000),
+      net.lookUp({ server: { host: '127.0.0.1', port: free }, name: 'x', type: 'A', transport: 'udp' }, 5000),
       /ECONNREFUSED/,
     );
   });

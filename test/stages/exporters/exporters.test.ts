@@ -92,11 +92,11 @@ function sockets(text: string): string {
 
 test('does not count a removed package with leftover configuration as installed', () => {
   const query = exporterPackageQuery('node');
-  assert.deepEqual(parsed(query, 'ii \tprometheus-node-exporter\t1.9.0-1+b4\n'), { is: 'whole', version: '1.9.0-1+b4' });
-  assert.equal(parsed(query, 'rc \tprometheus-node-exporter\t1.9.0-1+b4\n').is, 'absent');
-  assert.equal(parsed(query, 'iU \tprometheus-node-exporter\t1.9.0-1+b10\n').is, 'half');
+  assert.deepEqual(parsed(query, 'ii \tprometheus-node-exporter\t1.9.0-1+b4\n'), { status: 'whole', version: '1.9.0-1+b4' });
+  assert.equal(parsed(query, 'rc \tprometheus-node-exporter\t1.9.0-1+b4\n').status, 'absent');
+  assert.equal(parsed(query, 'iU \tprometheus-node-exporter\t1.9.0-1+b10\n').status, 'half');
   assert.equal(
-    parsed(query, '', { exitCode: 1, stderr: 'dpkg-query: no packages found matching prometheus-node-exporter\n' }).is,
+    parsed(query, '', { exitCode: 1, stderr: 'dpkg-query: no packages found matching prometheus-node-exporter\n' }).status,
     'absent',
   );
   assertUnparsable(() => parsed(query, 'what\n'), { command: query.command.argv.join(' '), field: /package/ });
@@ -104,7 +104,7 @@ test('does not count a removed package with leftover configuration as installed'
 
 test('does not count a crash-looping service as running', () => {
   const state = (active: string) =>
-    parsed(exporterServiceQuery('node'), `MainPID=0\nLoadState=loaded\nActiveState=${active}\nSubState=x\nUnitFileState=enabled\n`).is;
+    parsed(exporterServiceQuery('node'), `MainPID=0\nLoadState=loaded\nActiveState=${active}\nSubState=x\nUnitFileState=enabled\n`).status;
   assert.deepEqual(['active', 'activating', 'failed', 'inactive'].map(state), ['running', 'trying', 'failed', 'down']);
 });
 

@@ -29,7 +29,7 @@ export type ClusterMemberList =
        * Set if pmxcfs has not connected to the cluster since it started. The text explains to the user why the state of the other nodes is
        * unknown.
        */
-      readonly unheard?: string;
+      readonly noContactReason?: string;
     };
 
 /** Describes a node of the cluster. `address` is the IP address to which that node resolves its own hostname. */
@@ -85,7 +85,7 @@ export async function readClusterMembers(hostShell: HostShell): Promise<ClusterM
     configVersion: file.version,
     quorate: false,
     nodes: withLocalNode(file.nodes, ownNode).map(({ name, nodeId }) => ({ name, nodeId, online: name === ownNode })),
-    unheard: `${path} lists ${names}, but /etc/pve/.members lists no nodes: pve-cluster has not reached corosync since it started`,
+    noContactReason: `${path} lists ${names}, but /etc/pve/.members lists no nodes: pve-cluster has not reached corosync since it started`,
   };
 }
 

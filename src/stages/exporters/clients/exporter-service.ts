@@ -23,7 +23,7 @@ import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
 
 /** The installation state of an exporter's package. The state `half` means that dpkg has not finished installing the package. */
 export interface ExporterPackageState {
-  readonly is: 'whole' | 'half' | 'absent';
+  readonly status: 'whole' | 'half' | 'absent';
   readonly version?: string;
 }
 
@@ -37,11 +37,11 @@ export function exporterPackageQuery(kind: ExporterName): Query<ExporterPackageS
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', packageFormat, getExporterPackageName(kind)),
     ({ exitCode, stdout, stderr }, source, fail) => {
-      if (exitCode === 1 && /no packages found matching/.test(stderr)) return { is: 'absent' };
+      if (exitCode === 1 && /no packages found matching/.test(stderr)) return { status: 'absent' };
       if (exitCode !== 0) throw fail();
       const [state, version] = matchOutputOrThrow(stdout, /^(\S+) *\t\S+\t(\S*)$/m, 'the state of a package', source);
-      if (/^.[nc]$/.test(state)) return { is: 'absent' };
-      return { is: /^.i$/.test(state) ? 'whole' : 'half', version };
+      if (/^.[nc]$/.test(state)) return { status: 'absent' };
+      return { status: /^.i$/.test(state) ? 'whole' : 'half', version };
     },
   );
 }
@@ -73,7 +73,7 @@ export function fileContentQuery(path: string): Query<string | undefined> {
 
 export interface ExporterServiceState {
   /** The state of the service. `trying` means that its process has exited and systemd is about to restart it. */
-  readonly is: 'running' | 'trying' | 'failed' | 'down';
+  readonly status: 'running' | 'trying' | 'failed' | 'down';
   /** Whether the service starts at boot. A masked service cannot be started at all. */
   readonly starts: 'yes' | 'no' | 'masked';
   readonly pid: number;
@@ -91,7 +91,7 @@ export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceS
       const { LoadState: load = '', ActiveState: active = '', MainPID: pid = '', UnitFileState: state = '' } = parseUnitProperties(text);
       if (load === '' || active === '' || !/^\d+$/.test(pid)) throw createUnparsableOutputError(source, 'the state of a service', text);
       return {
-        is: active === 'active' ? 'running' : active === 'failed' ? 'failed' : active === 'inactive' ? 'down' : 'trying',
+        status: active === 'active' ? 'running' : active === 'failed' ? 'failed' : active === 'inactive' ? 'down' : 'trying',
         starts: load === 'masked' || /^masked/.test(state) ? 'masked' : state === 'enabled' ? 'yes' : 'no',
         pid: Number(pid),
       };

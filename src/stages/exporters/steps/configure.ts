@@ -34,7 +34,7 @@ export const configureExporterHandler: MachineStepHandler = {
   remember: async (step, context): Promise<PreviousExporterSettings> => {
     const { state } = await assertExporterPortFree(step, context);
     const { defaults = '', patience, service } = state;
-    return { defaults, hadPatience: patience !== undefined, ran: service.is === 'running', started: service.starts === 'yes' };
+    return { defaults, hadPatience: patience !== undefined, ran: service.status === 'running', started: service.starts === 'yes' };
   },
   run: async (step, _memo, context) => {
     const { hostShell, id, state } = await resolveHostAndReadExporterState(step, context);
@@ -45,7 +45,7 @@ export const configureExporterHandler: MachineStepHandler = {
     }
     const defaults = due[getExporterDefaultsPath(id.kind)] ?? state.defaults ?? '';
     if (state.service.starts !== 'yes') await runCommandOrThrow(hostShell, exporterServiceCommand(id.kind, 'enable'));
-    if (state.service.is !== 'running' || !exporterRunsWithConfiguredFlags(defaults, state.commandLine))
+    if (state.service.status !== 'running' || !exporterRunsWithConfiguredFlags(defaults, state.commandLine))
       await restartExporter(hostShell, id);
   },
   probe: async (step, _memo, context) => {
@@ -54,8 +54,8 @@ export const configureExporterHandler: MachineStepHandler = {
       return { yes: false, seen: 'the settings have not been written yet', again: true };
     if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
     // A service that keeps crashing does not fail this step. The later verification step detects the crash and reports its cause.
-    if (state.service.is !== 'running')
-      return state.service.is === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
+    if (state.service.status !== 'running')
+      return state.service.status === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
     return exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
       ? { yes: true }
       : { yes: false, seen: 'the exporter is still running with its old settings', again: true };

@@ -87,13 +87,14 @@ export const installExporterHandler: MachineStepHandler = {
     }
     const packageState = await runQuery(hostShell, exporterPackageQuery(id.kind));
     if (state.kind === 'succeeded' || state.kind === 'failed') await removeSystemdJob(hostShell, unit, state.kind);
-    if (packageState.is === 'whole') return { yes: true, ...(packageState.version === undefined ? {} : { detail: packageState.version }) };
+    if (packageState.status === 'whole')
+      return { yes: true, ...(packageState.version === undefined ? {} : { detail: packageState.version }) };
     if (state.kind !== 'failed') {
       const audit = await runQuery(hostShell, dpkgAuditQuery);
       if (wasDpkgBusyDuringAudit(audit)) return buildPackageLockWaitResult('dpkg', id.on, 'another process');
       return {
         yes: false,
-        seen: packageState.is === 'half' ? 'the package is only partly installed' : 'the package is not installed',
+        seen: packageState.status === 'half' ? 'the package is only partly installed' : 'the package is not installed',
         again: true,
       };
     }

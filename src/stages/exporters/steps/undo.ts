@@ -66,7 +66,7 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
       await runCommandOrThrow(hostShell, daemonReloadCommand);
     }
     if (!before.started && state.service.starts === 'yes') await runCommandOrThrow(hostShell, exporterServiceCommand(kind, 'disable'));
-    if (before.ran && (state.service.is !== 'running' || !exporterRunsWithConfiguredFlags(before.defaults, state.commandLine)))
+    if (before.ran && (state.service.status !== 'running' || !exporterRunsWithConfiguredFlags(before.defaults, state.commandLine)))
       await restartExporter(hostShell, id);
     if (!before.ran) await stopExporter(hostShell, id);
   },
@@ -84,8 +84,8 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
 function findUnrestoredSetting(before: PreviousExporterSettings, state: ExporterState): string | undefined {
   if ((state.defaults ?? '') !== before.defaults) return 'the settings file has not been restored';
   if (state.patience !== undefined && !before.hadPatience) return "proxroll's systemd drop-in has not been removed";
-  if (!before.ran) return state.service.is === 'down' ? undefined : 'the exporter service has not stopped';
-  if (state.service.is !== 'running') return 'the exporter service is not running';
+  if (!before.ran) return state.service.status === 'down' ? undefined : 'the exporter service has not stopped';
+  if (state.service.status !== 'running') return 'the exporter service is not running';
   return exporterRunsWithConfiguredFlags(before.defaults, state.commandLine)
     ? undefined
     : 'the exporter is not running with its previous settings';
@@ -107,7 +107,7 @@ export const disableExporterHandler: MachineStepHandler = {
   },
   probe: async (step, _memo, context) => {
     const { service } = (await resolveHostAndReadExporterState(step, context)).state;
-    return service.is === 'down' && service.starts !== 'yes'
+    return service.status === 'down' && service.starts !== 'yes'
       ? { yes: true }
       : { yes: false, seen: 'the exporter service is still running or enabled', again: true };
   },

@@ -57,7 +57,7 @@ export const verifyExporterHandler: MachineStepHandler = {
         ? { yes: true }
         : { yes: false, seen: 'the exporter is responding; checking that it keeps running' };
     // Waiting is pointless for a service in the `failed` state, because systemd will not restart it.
-    if (state.service.is !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
+    if (state.service.status !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
     throw new PauseError('rejoin.deadline', {
       what: `${step.node} is not working`,
       seen: `${problem}${await readLastLogLine(hostShell, id, state)}`,
@@ -82,7 +82,7 @@ async function readLastLogLine(
   { kind }: ExporterWithHostShell['id'],
   { service }: ExporterState,
 ): Promise<string> {
-  if (service.is === 'running') return '';
+  if (service.status === 'running') return '';
   const log = await runQuery(hostShell, unitLogQuery(getExporterPackageName(kind), 50));
   const last = log
     .split('\n')

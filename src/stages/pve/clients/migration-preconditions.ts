@@ -87,7 +87,7 @@ export function supportsMigrationPreconditions(kind: GuestKind, versions: Readon
 function parseVmPreconditions(response: z.infer<typeof vmSchema>): MigrationPreconditions {
   return {
     ...(response.allowed_nodes === undefined ? {} : { allowed: [...response.allowed_nodes].sort() }),
-    against: describeNodeObjections(response.not_allowed_nodes ?? {}),
+    obstaclesByNode: describeNodeObjections(response.not_allowed_nodes ?? {}),
     localDisks: (response.local_disks ?? []).map(({ volid, size, ...one }): LocalDisk => {
       const carried = one.is_tpmstate === true || one.is_vmstate === true || one.is_cloudinit === true || /cloudinit/.test(volid);
       return {
@@ -105,7 +105,7 @@ function parseContainerPreconditions(response: z.infer<typeof ctSchema>): Migrat
   const allowed = response['allowed-nodes'];
   return {
     ...(allowed === undefined ? {} : { allowed: [...allowed].sort() }),
-    against: describeNodeObjections(response['not-allowed-nodes'] ?? {}),
+    obstaclesByNode: describeNodeObjections(response['not-allowed-nodes'] ?? {}),
     localDisks: [],
     localResources: [],
     mapped: [],
@@ -116,7 +116,9 @@ function parseContainerPreconditions(response: z.infer<typeof ctSchema>): Migrat
  * Describes, for each node, why Proxmox VE rejects it as a migration target. The API may also list an allowed node, with an empty object as
  * its reasons (observed on a real cluster).
  */
-function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<string, unknown>>>>): MigrationPreconditions['against'] {
+function describeNodeObjections(
+  nodes: Readonly<Record<string, Readonly<Record<string, unknown>>>>,
+): MigrationPreconditions['obstaclesByNode'] {
   return Object.fromEntries(
     Object.entries(nodes).map(([node, reasons]) => [
       node,

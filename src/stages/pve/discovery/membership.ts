@@ -52,7 +52,7 @@ export function buildMembership(
   configured: QueryResult<CorosyncConfiguredVotes>,
 ): ClusterMembership {
   if (members.kind === 'lone') return { kind: 'lone' };
-  const { name, unheard } = members;
+  const { name, noContactReason: unheard } = members;
   if (unheard !== undefined) return { kind: 'cluster', name, quorum: unknownValue(unheard), unheard };
   const uncounted = configured.known ? members.nodes.filter(({ name }) => !configured.value.nodes.some((node) => node.name === name)) : [];
   if (!configured.known) return { kind: 'cluster', name: members.name, quorum: configured };

@@ -196,7 +196,7 @@ function chooseDrainTarget(
   const { config } = context.runtime;
   const planned = findPlannedTargetNode(guest, guest.node, context.state());
   const options = {
-    against: obstacles,
+    obstaclesByNode: obstacles,
     reservedBytes: sumReservedBytesByTarget(getMemoryReservedForMoves(getActiveGuestMoves(context), cluster), reserved.memory),
     copying: reserved.disks,
     alsoLeaving: waiting.filter(

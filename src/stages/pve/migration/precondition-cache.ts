@@ -96,7 +96,7 @@ export async function getMigrationBlockersByNode(
   if (answer === 'not-now') return answer;
   if (answer === 'unavailable') return {};
   const { config } = preconditions.context.runtime;
-  const { everywhere, byNode } = listMigrationPreconditionFailures(
+  const { forAllNodes: everywhere, byNode } = listMigrationPreconditionFailures(
     guest,
     chooseEvacuationMethod(guest, cluster, config),
     answer,

@@ -19,7 +19,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 export interface HaDiskCopies {
   readonly disks: readonly GuestVolume[];
   /** The nodes that have no usable replica of the guest, but that the HA manager may still choose as the target. */
-  readonly lacking: readonly { readonly target: string; readonly why: readonly string[] }[];
+  readonly targetsWithoutReplica: readonly { readonly target: string; readonly why: readonly string[] }[];
 }
 
 export function predictHaDiskCopies(guest: GuestFacts, cluster: ClusterState, limits: DiskMigrationLimits): HaDiskCopies {
@@ -28,7 +28,10 @@ export function predictHaDiskCopies(guest: GuestFacts, cluster: ClusterState, li
         .map((target) => ({ target, why: findReplicaObstacles(guest, target, cluster, limits) }))
         .filter(({ why }) => why.length > 0)
     : [];
-  return { disks: lacking.length > 0 ? listLocalDisks(guest, cluster) : listUnreplicatedDisks(guest, cluster), lacking };
+  return {
+    disks: lacking.length > 0 ? listLocalDisks(guest, cluster) : listUnreplicatedDisks(guest, cluster),
+    targetsWithoutReplica: lacking,
+  };
 }
 
 /** Returns why the HA manager must not copy these disks, or an empty list if it may. */

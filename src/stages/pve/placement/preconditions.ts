@@ -16,7 +16,7 @@ export interface MigrationPreconditions {
   /** The nodes to which the guest may migrate. Some Proxmox VE releases do not report this list. */
   readonly allowed?: readonly string[];
   /** For each node, the reasons why the guest cannot migrate there. A node without any may be absent or have an empty list. */
-  readonly against: Readonly<Record<string, readonly string[]>>;
+  readonly obstaclesByNode: Readonly<Record<string, readonly string[]>>;
   readonly localDisks: readonly LocalDisk[];
   /**
    * The keys in the guest's configuration that tie it to its node, such as passed-through devices. The list includes the keys in `mapped`.
@@ -36,7 +36,7 @@ export interface LocalDisk {
 }
 
 export interface MigrationPreconditionFailures {
-  readonly everywhere: readonly string[];
+  readonly forAllNodes: readonly string[];
   readonly byNode: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -49,13 +49,13 @@ export function listMigrationPreconditionFailures(
 ): MigrationPreconditionFailures {
   const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
   return {
-    everywhere: [
+    forAllNodes: [
       ...listDeviceObjections(guest, method, preconditions),
       ...listDiskObjections(guest, method, preconditions, cluster, limits),
     ],
     byNode: Object.fromEntries(
       others.flatMap((node) => {
-        const reported = preconditions.against[node] ?? [];
+        const reported = preconditions.obstaclesByNode[node] ?? [];
         const missing =
           reported.length === 0 && preconditions.allowed?.includes(node) === false
             ? ['Proxmox VE does not allow this node as a migration target']

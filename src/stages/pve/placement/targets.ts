@@ -34,7 +34,7 @@ export interface MigrationTargetOptions extends MigrationCheckOptions {
   /** These guests will be migrated soon, so a target that leaves capacity for them is preferred. */
   readonly alsoLeaving?: readonly GuestFacts[];
   /** Additional reasons, by node, why the guest cannot migrate there. These are reasons that cannot be derived from the cluster state. */
-  readonly against?: Readonly<Record<string, readonly string[]>>;
+  readonly obstaclesByNode?: Readonly<Record<string, readonly string[]>>;
   /** The target that the plan chose. It is used if the guest can still migrate there. */
   readonly planned?: string;
 }
@@ -70,7 +70,7 @@ export function listMigrationTargets(
     .filter((name) => name !== guest.node && options.exclude?.includes(name) !== true)
     .map((node): MigrationTarget => {
       const capacityBytes = getUnreservedCapacity(node, cluster, config, options);
-      const extraObstacles = options.against?.[node] ?? [];
+      const extraObstacles = options.obstaclesByNode?.[node] ?? [];
       return {
         node,
         capacityBytes,

@@ -69,7 +69,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   if (problems.length > 0) {
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
-    const isOnlyHealing = problems.length === nodeView.healing + (ceph.heals ? 1 : 0);
+    const isOnlyHealing = problems.length === nodeView.resilveringCount + (ceph.heals ? 1 : 0);
     const awaitsOnlyBroadcast = problems.length === clusterView.problems.length && !isBroadcastWaitOver(step, context);
     const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, ceph.heals ? 'Ceph' : 'ZFS', problems, context));
     const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
@@ -156,7 +156,7 @@ async function reuseResultUntilBroadcast(step: WaitForNodeRecoveryStep, context:
 interface NodeCheckResult {
   readonly problems: readonly string[];
   /** How many of the problems are ZFS pools that are resilvering. Such pools recover by themselves, but may take hours. */
-  readonly healing: number;
+  readonly resilveringCount: number;
   readonly isStartingGuests: boolean;
   readonly errors: readonly string[];
 }
@@ -185,7 +185,7 @@ async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: Run
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context).length > 0,
   );
-  const recovering = { healing: countResilveringPools(now.zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
+  const recovering = { resilveringCount: countResilveringPools(now.zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
   if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };
   return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };

@@ -112,5 +112,5 @@ for (const path of [shared, local])
         ['pve3', false],
       ],
     );
-    assert.ok(members.unheard?.includes(`${path} lists pve1, pve2, pve3`));
+    assert.ok(members.noContactReason?.includes(`${path} lists pve1, pve2, pve3`));
   });

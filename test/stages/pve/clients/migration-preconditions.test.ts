@@ -21,7 +21,7 @@ const vm = migrationPreconditionsQuery('pve1', 'qemu', 100);
 const recorded = (name: string, kind: 'qemu' | 'lxc' = 'qemu'): MigrationPreconditionsResult =>
   migrationPreconditionsQuery('pve1', kind, 100).parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 
-const nothing: MigrationPreconditionFailures = { everywhere: [], byNode: {} };
+const nothing: MigrationPreconditionFailures = { forAllNodes: [], byNode: {} };
 const usual = clusterState();
 const onTwo = guest(104, { node: 'pve2' });
 const replicated = guest(104, {
@@ -41,28 +41,33 @@ const judged: readonly (readonly [
 ])[] = [
   ['a VM on shared storage may go anywhere', 'migrate-precond-100-running', 'live-migration', {}],
   ['a snapshot on shared storage is in nobody’s way', 'migrate-precond-snap', 'live-migration', {}],
-  ['an image on local storage is against it', 'migrate-precond-101-running', 'live-migration', { everywhere: [image] }],
-  ['an image on local storage is against it while it is down', 'migrate-precond-101-stopped', 'restart-elsewhere', { everywhere: [image] }],
+  ['an image on local storage is against it', 'migrate-precond-101-running', 'live-migration', { forAllNodes: [image] }],
+  [
+    'an image on local storage is against it while it is down',
+    'migrate-precond-101-stopped',
+    'restart-elsewhere',
+    { forAllNodes: [image] },
+  ],
   [
     'a PCI device is against it',
     'migrate-precond-102-stopped',
     'live-migration',
-    { everywhere: ['it uses local resources of its node (hostpci0)'] },
+    { forAllNodes: ['it uses local resources of its node (hostpci0)'] },
   ],
   [
     'a PCI device without a mapping is against it while it is down',
     'migrate-precond-102-stopped',
     'restart-elsewhere',
-    { everywhere: ['it uses local resources of its node (hostpci0)'] },
+    { forAllNodes: ['it uses local resources of its node (hostpci0)'] },
   ],
   [
     'a USB device is against it',
     'migrate-precond-103-stopped',
     'live-migration',
-    { everywhere: ['it uses local resources of its node (usb0)'] },
+    { forAllNodes: ['it uses local resources of its node (usb0)'] },
   ],
-  ['a local disk is against a move without disks', 'migrate-precond-104-running', 'live-migration', { everywhere: [disk] }, onTwo],
-  ['a local disk is not moved unasked while its VM is down', 'migrate-precond-104-stopped', 'restart-elsewhere', { everywhere: [disk] }],
+  ['a local disk is against a move without disks', 'migrate-precond-104-running', 'live-migration', { forAllNodes: [disk] }, onTwo],
+  ['a local disk is not moved unasked while its VM is down', 'migrate-precond-104-stopped', 'restart-elsewhere', { forAllNodes: [disk] }],
   ['a local disk that may be copied is not against it', 'migrate-precond-104-running', 'disk-migration', {}, onTwo],
   ['a local disk with a replica is not against it', 'migrate-precond-104-running', 'replica-migration', {}, replicated],
   [
@@ -138,7 +143,7 @@ const responseCases: readonly (readonly [
     'a mapped device holds a running VM',
     { local_resources: ['hostpci0'], 'mapped-resource-info': { hostpci0: { name: 'gpu' } } },
     'live-migration',
-    { everywhere: ['it uses local resources of its node (hostpci0)'] },
+    { forAllNodes: ['it uses local resources of its node (hostpci0)'] },
   ],
   [
     'a mapped device comes along while the VM is down',
@@ -150,7 +155,7 @@ const responseCases: readonly (readonly [
     'disks that are larger than what may be copied are refused',
     { local_disks: [{ volid: 'local:a', size: 101 * gib, cdrom: 0 }] },
     'disk-migration',
-    { everywhere: ['its local disks total 101 GiB, which exceeds the copy limit of 100 GiB'] },
+    { forAllNodes: ['its local disks total 101 GiB, which exceeds the copy limit of 100 GiB'] },
   ],
   [
     'cloud-init and TPM state come along unasked',

@@ -27,7 +27,7 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
 function describeOutage(outage: StorageOutage, node: string, context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { provider, moves, storages, consumers } = outage;
   const withFate = (expectedFate: GuestOutcomeInStorageOutage) =>
-    consumers.filter(({ fate }) => fate === expectedFate).map(({ guest }) => guest);
+    consumers.filter(({ outcome: fate }) => fate === expectedFate).map(({ guest }) => guest);
   const serves = `${provider === undefined ? node : formatGuestTitle(provider)} serves storage ${formatList(storages)}`;
   const during = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
   const servers = [...new Set(storages.map((storage) => context.cluster.storageServers?.[storage] ?? ''))];

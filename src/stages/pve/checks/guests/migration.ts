@@ -139,7 +139,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
   const { cluster, config } = context;
   return guests.flatMap((guest): PreflightCheckFindings => {
     if (chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') return [];
-    const { disks: copied, lacking } = predictHaDiskCopies(guest, cluster, config.limits);
+    const { disks: copied, targetsWithoutReplica: lacking } = predictHaDiskCopies(guest, cluster, config.limits);
     const copyProblems = listHaDiskCopyObstacles(copied, getGuestPolicy(guest, config), guest, cluster, config.limits);
     if (copyProblems.length === 0) return [];
     const title = formatGuestTitle(guest);

@@ -34,7 +34,7 @@ export interface MemoryShortage {
   readonly node: number;
   readonly missingBytes: number;
   /** The nodes that the affected guests may run on. It lists all nodes if the cluster as a whole has too little memory. */
-  readonly among: readonly number[];
+  readonly candidateNodes: readonly number[];
 }
 
 /**
@@ -63,14 +63,18 @@ export function findMemoryShortage(problem: PlacementProblem): MemoryShortage | 
     const requiredBytes = confined.reduce((sum, guest) => sum + guest.bytes, 0);
     const capacityBytes = among.reduce((sum, node) => sum + Math.max(0, nodes[node]?.capacityBytes ?? 0), 0);
     for (const node of turns.filter((turn) => mask[turn] === true))
-      consider({ node, among, missingBytes: requiredBytes - (capacityBytes - Math.max(0, nodes[node]?.capacityBytes ?? 0)) });
+      consider({
+        node,
+        candidateNodes: among,
+        missingBytes: requiredBytes - (capacityBytes - Math.max(0, nodes[node]?.capacityBytes ?? 0)),
+      });
   }
   // Even if the total memory is enough, a single guest may be too large for every node that it may run on.
   for (const guest of guests) {
     if (!turns.includes(guest.node)) continue;
     const among = nodes.flatMap((_, node) => (node !== guest.node && guest.allowed[node] === true ? [node] : []));
     const capacityBytes = Math.max(0, ...among.map((node) => nodes[node]?.capacityBytes ?? 0));
-    consider({ node: guest.node, among, missingBytes: guest.bytes - capacityBytes });
+    consider({ node: guest.node, candidateNodes: among, missingBytes: guest.bytes - capacityBytes });
   }
   return worst;
 }

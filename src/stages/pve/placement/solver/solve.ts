@@ -37,7 +37,7 @@ export function solvePlacement(problem: PlacementProblem): PlacementSolution {
     return { kind: 'planned', turns: exhaustiveResult.turns, movedBytes: exhaustiveResult.movedBytes, boundBytes };
   const { node, unplaced, missingBytes, sentTo } = attempt;
   return exhaustiveResult.kind === 'none'
-    ? { kind: 'impossible', node, missingBytes, among: problem.nodes.map((_, index) => index) }
+    ? { kind: 'impossible', node, missingBytes, candidateNodes: problem.nodes.map((_, index) => index) }
     : { kind: 'not-found', node, unplaced, missingBytes, ...(sentTo === undefined ? {} : { sentTo }) };
 }
 

@@ -177,15 +177,15 @@ test('finds no plan for guests with affinity that fit only separately', () => {
 
 test('reports an infeasible drain with the node and the missing bytes', () => {
   const full = solvePlacement(problem([10, 10, 10], [[8], [8], [8]]));
-  assert.deepEqual(full, { kind: 'impossible', node: 0, missingBytes: 4, among: [0, 1, 2] });
+  assert.deepEqual(full, { kind: 'impossible', node: 0, missingBytes: 4, candidateNodes: [0, 1, 2] });
   const large = solvePlacement(problem([20, 10, 10], [[15], [], []]));
-  assert.deepEqual(large, { kind: 'impossible', node: 0, missingBytes: 5, among: [1, 2] });
+  assert.deepEqual(large, { kind: 'impossible', node: 0, missingBytes: 5, candidateNodes: [1, 2] });
 });
 
 test('checks capacity separately for guests that are restricted to the same nodes', () => {
   let tied = problem([10, 10, 100], [[6], [6], []]);
   for (const vmid of [101, 102]) tied = only(tied, vmid, { allowed: [true, true, false] });
-  assert.deepEqual(solvePlacement(tied), { kind: 'impossible', node: 0, missingBytes: 2, among: [0, 1] });
+  assert.deepEqual(solvePlacement(tied), { kind: 'impossible', node: 0, missingBytes: 2, candidateNodes: [0, 1] });
 });
 
 test('reports sizes that fit in total but cannot be packed as impossible after an exhaustive search', () => {
