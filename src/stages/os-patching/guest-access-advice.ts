@@ -1,6 +1,6 @@
 /** Suggests how to give proxroll access to a guest in which it cannot run commands. */
 import type { GuestFacts } from '../../model/guests/guest.ts';
-import { ShellError, type Host } from '../../ports/shell.ts';
+import type { ShellError, Host } from '../../ports/shell.ts';
 
 export function suggestGuestAccessFix(
   guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
