@@ -145,7 +145,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
         ? `${title} is stopped on ${home}`
         : `${title} was asked to shut down on ${home}, and may still do so${on === home ? '' : ` on ${on}`}`,
     byHand: ({ on, ...change }) =>
-      `${change.askedAtMs === undefined ? '' : 'when it is down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`,
+      `${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`,
   },
   'guest-left': {
     name: ({ title, home }) => `${title} left on ${home}`,
