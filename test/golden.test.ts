@@ -51,7 +51,7 @@ for (const [obligation, files, says] of mistakes)
     }),
   );
 
-test('an update must write the log that was asked for and no other', () =>
+test('an update writes only the requested log', () =>
   withScenario({ 'scenario.yaml': blocked }, async (folder) => {
     mkdirSync(join(folder, 'b'));
     writeFileSync(join(folder, 'b', 'scenario.yaml'), blocked);
@@ -61,23 +61,23 @@ test('an update must write the log that was asked for and no other', () =>
     assert.match((await checkGoldenLog('b', folder)).problems.join('\n'), /expected\.log is missing/);
   }));
 
-test('an update must refuse the log of a run that did not end as expected', () =>
+test('an update rejects the log of a run with an unexpected outcome', () =>
   withScenario({ 'scenario.yaml': blocked.replace('blocked', 'finished'), 'expected.log': 'x\n' }, async (folder) => {
     await assert.rejects(updateGoldenLog('a', folder), /a: not written, because\n.*expected finished/);
     assert.equal(readFileSync(join(folder, 'a', 'expected.log'), 'utf8'), 'x\n');
   }));
 
-test('a scenario with a space in its name must be named so that a shell takes it for one', () => {
+test('quotes a scenario name that contains a space', () => {
   assert.equal(formatGoldenCommand('a node'), "npm run golden -- 'a node'");
   assert.equal(formatGoldenCommand('a-node'), 'npm run golden -- a-node');
 });
 
-test('a scenario must print the same log every time', async () => {
+test('a scenario prints the same log every time', async () => {
   const name = listScenarioNames().find((candidate) => candidate.includes('killed')) ?? '';
   assert.equal((await checkGoldenLog(name)).log, (await checkGoldenLog(name)).log);
 });
 
-test('a difference must be shown with three lines around it', () => {
+test('shows a difference with three lines of context', () => {
   const before = [...'abcdefghij'].join('\n');
   assert.equal(formatUnifiedDiff(before, before.replace('f', 'F')), '@@ -3,7 +3,7 @@\n c\n d\n e\n-f\n+F\n g\n h\n i');
   assert.equal(formatUnifiedDiff(before, before), '');

@@ -4,11 +4,11 @@ import { renderGuestOutcomeTable, readCommittedGuestTable } from './guest-table.
 import { labGuestKinds } from '../lab/guests/kinds.ts';
 import { guestOutcomes } from '../lab/guests/outcomes.ts';
 
-test('guest-table.md must be what happens in the simulator (run: node --import tsx test/guest-table.ts)', async () => {
+test('guest-table.md matches the simulator (run: node --import tsx test/guest-table.ts)', async () => {
   assert.equal(readCommittedGuestTable(), await renderGuestOutcomeTable());
 });
 
-test('what the lab saw must be on record for each of its guests on both releases', async () => {
+test('has a lab recording for each guest on both releases', async () => {
   const { bookworm, trixie } = await guestOutcomes.read();
   const titles = labGuestKinds.map(({ title }) => title);
   for (const rows of [bookworm, trixie]) {

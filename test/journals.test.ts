@@ -10,7 +10,7 @@ import { playScenario, readJournalFixtures, startWithJournal } from './journal-f
 const fixtures = readJournalFixtures();
 const unfinished = fixtures.filter(({ state }) => !isRunOver(state));
 
-test('there must be journals of runs that ended, that paused, and that were cut off in every step that lasts', () => {
+test('has journals of finished runs, paused runs and runs interrupted in every long step', () => {
   const phases = new Set(fixtures.map(({ state }) => state.phase));
   assert.deepEqual([...phases].sort(), ['abandoned', 'finished', 'paused', 'running']);
   const inFlight = new Set(
@@ -19,15 +19,15 @@ test('there must be journals of runs that ended, that paused, and that were cut 
   for (const kind of ['fetch', 'drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const) assert.ok(inFlight.has(kind), kind);
   const torn = fixtures.filter(({ text }) => !text.endsWith('\n'));
   assert.ok(torn.length > 0);
-  const loans = new Set(fixtures.flatMap(({ state }) => state.loans.map(({ kind }) => kind)));
-  assert.deepEqual([...loans].sort(), ['closed', 'guard', 'guest-moved', 'guest-stopped', 'ha-maintenance', 'noout']);
+  const temporaryChanges = new Set(fixtures.flatMap(({ state }) => state.loans.map(({ kind }) => kind)));
+  assert.deepEqual([...temporaryChanges].sort(), ['closed', 'guard', 'guest-moved', 'guest-stopped', 'ha-maintenance', 'noout']);
 });
 
 /** Caches how many processes the current code needs for each scenario. */
 const processCountByScenario = new Map<string, number>();
 
 for (const { title, scenario, yaml, text, run } of unfinished)
-  test(`${title}: this journal must be taken up again, and its run end as its scenario expects`, async () => {
+  test(`${title}: resumes the journal and ends as the scenario expects`, async () => {
     const lives = processCountByScenario.get(yaml) ?? (await playScenario(scenario)).lives;
     processCountByScenario.set(yaml, lives);
     const { rehearsal, journals } = await playScenario(scenario, { life: lives, run, text });
@@ -43,7 +43,7 @@ for (const { title, scenario, yaml, text, run } of unfinished)
   });
 
 for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(state)))
-  test(`${title}: a run that is over must be left as it is, and the next one begin`, async () => {
+  test(`${title}: leaves a finished run unchanged and starts the next one`, async () => {
     const { rehearsal, files } = await startWithJournal(run, text);
     assert.deepEqual([rehearsal.ending.kind, rehearsal.problems], ['finished', []]);
     assert.equal(files.get(getJournalPath(run)), text);
@@ -66,7 +66,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
 ];
 const [example] = unfinished.filter(({ state }) => state.loans.length > 0);
 for (const [what, damage, says] of damages)
-  test(`a journal ${what} must be refused before anything is touched, with the way out`, async () => {
+  test(`rejects a journal ${what} before changing anything, and explains what to do`, async () => {
     assert.ok(example !== undefined);
     const text = `${damage(example.text.trimEnd().split('\n')).join('\n')}\n`;
     const { rehearsal, files } = await startWithJournal(example.run, text);
@@ -74,8 +74,8 @@ for (const [what, damage, says] of damages)
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
     const explanation = explainError(catchParseError(example.run, text));
-    for (const loan of example.state.loans)
-      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(loan)));
+    for (const temporaryChange of example.state.loans)
+      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(temporaryChange)));
     assert.match(explanation.next, new RegExp(`runs/${example.run}`));
     assert.equal(explanation.exit, Exit.blocked);
   });
@@ -89,7 +89,7 @@ const unknownEntries: readonly [what: string, change: (event: Record<string, unk
   ],
 ];
 for (const [what, change, says] of unknownEntries)
-  test(`a sound journal with ${what} that only a later release knows must be refused before anything is touched`, async () => {
+  test(`rejects a valid journal with ${what} from a later release before changing anything`, async () => {
     const planned = example?.text.split('\n').findIndex((line) => line.includes('"steps.planned"')) ?? -1;
     assert.ok(example !== undefined && planned > 0);
     const { rehearsal } = await startWithJournal(example.run, rewriteEvent(example.text, planned, change));

@@ -21,7 +21,7 @@ test('registers every proof that a file of the lab exports', () => {
   );
 });
 
-test('a release runs the emulated machines, the troubles and the handover too', () => {
+test('a release also runs the emulated machine, fault and handover proofs', () => {
   const wanted = ['quick-boot bookworm', 'loaders trixie', 'systems trixie', 'trouble trixie --only people-decide', 'handover trixie'];
   assert.deepEqual(
     wanted.filter((command) => !releaseCommands.includes(command)),
@@ -29,7 +29,7 @@ test('a release runs the emulated machines, the troubles and the handover too', 
   );
 });
 
-test('a release runs everything that a change may draw', () => {
+test('a release runs every proof that a change can select', () => {
   const drawn = new Set(Array.from({ length: 100 }, (_, seed) => drawChangeRuns(seed).map(commandOf)).flat());
   assert.equal(drawn.size, 7);
   assert.deepEqual(

@@ -51,7 +51,7 @@ test('every unit is installed by the package', () => {
   assert.deepEqual(linked.sort(), names('systemd'));
 });
 
-test('an upgrade of the package starts, stops and restarts nothing that works on a run', () => {
+test('a package upgrade does not start, stop or restart any unit that executes a run', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
   assert.equal(calls.length, 6);
   for (const call of calls) assert.match(call, / --no-start --no-stop-on-upgrade$/);
@@ -76,7 +76,7 @@ test('only what goes on after a reboot is enabled by the package', () => {
   );
 });
 
-test('a run that pauses or is blocked is shown as failed, and nothing starts it again', () => {
+test('a paused or blocked run shows as failed and is not restarted', () => {
   const unit = directives('proxroll.service');
   assert.ok(unit.includes('Restart=no'));
   assert.equal(
@@ -85,7 +85,7 @@ test('a run that pauses or is blocked is shown as failed, and nothing starts it 
   );
 });
 
-test('a run that stands still is ended and goes on by itself, and nothing else is', () => {
+test('kills and restarts only a stalled run', () => {
   const unit = directives('proxroll.service');
   const [, script = ''] = /^ExecStopPost=\/bin\/sh -c '(.*)'$/m.exec(unit.join('\n')) ?? [];
   const after = (result: string) =>
@@ -97,7 +97,7 @@ test('a run that stands still is ended and goes on by itself, and nothing else i
   for (const line of [/^WatchdogSec=\d+min$/, /^NotifyAccess=all$/]) assert.ok(unit.some((one) => line.test(one)));
 });
 
-test('no service leaves its memory behind, and each that is waited for has an end', () => {
+test('no service dumps core, and each awaited service has a timeout', () => {
   for (const unit of ['proxroll.service', 'proxroll-metrics.service', 'proxroll-announce.service'])
     assert.ok(directives(unit).includes('LimitCORE=0'), unit);
   for (const name of names('systemd').filter((file) => file.endsWith('.service'))) {
@@ -110,13 +110,13 @@ test('no service leaves its memory behind, and each that is waited for has an en
   }
 });
 
-test('the sandbox names no path under /etc/pve, which is mounted anew while a run is in progress', () => {
+test('the sandbox names no path under /etc/pve, which is remounted during a run', () => {
   for (const line of directives('proxroll.service')) {
     if (/^(ReadWrite|ReadOnly|Inaccessible|Bind)\w*=/.test(line)) assert.doesNotMatch(line, /\/etc\/pve/);
   }
 });
 
-test('the sandbox lets the own node be told which kernel to boot once', () => {
+test('the sandbox allows selecting the next boot kernel on the local node', () => {
   const writable = directives('proxroll.service').flatMap((line) => /^ReadWritePaths=(.*)$/.exec(line)?.[1]?.split(' ') ?? []);
   // The `-` prefix lets the service start on a node that lacks these paths.
   for (const path of [dirname(getBootLoaderEfiVariablePath('LoaderEntryOneShot')), '/boot']) assert.ok(writable.includes(`-${path}`), path);
@@ -124,7 +124,7 @@ test('the sandbox lets the own node be told which kernel to boot once', () => {
   for (const line of directives('proxroll.service')) if (line.startsWith('CapabilityBoundingSet=')) assert.doesNotMatch(line, /IMMUTABLE/);
 });
 
-test('needrestart is told to leave every unit of ours alone', () => {
+test('configures needrestart to skip every proxroll unit', () => {
   const pattern = /qr\((\S+)\)\} = 0;/.exec(text('debian/needrestart/proxroll.conf'))?.[1];
   assert.ok(pattern !== undefined);
   for (const unit of ['proxroll.service', 'proxroll-upgrade-1.service', 'proxroll-guest-101-1-1.service'])
@@ -147,7 +147,7 @@ const configs: readonly (readonly [what: string, config: string | undefined, fol
   ['a folder on the same line', 'metrics: { textfile_folder: ROOT/other }\n', 'other'],
 ];
 for (const [what, config, folder] of configs)
-  test(`figures must not be told for ever when the package is removed: ${what}`, () => {
+  test(`does not leave stale metrics after the package is removed: ${what}`, () => {
     const root = mkdtempSync(join(tmpdir(), 'proxroll-postrm-'));
     try {
       for (const name of ['usual', 'other', 'etc']) mkdirSync(join(root, name));
@@ -167,7 +167,7 @@ for (const [what, config, folder] of configs)
     }
   });
 
-test('a repository must not publish the key that signs it, nor name an address that apt cannot use', () => {
+test('a repository neither publishes its private signing key nor uses an address that apt rejects', () => {
   const root = mkdtempSync(join(tmpdir(), 'proxroll-repository-'));
   try {
     const script = fileURLToPath(new URL('../debian/make-repository', import.meta.url));
@@ -189,14 +189,14 @@ test('enabling the service means its weekly timer, which then also begins at onc
   for (const wanted of ['timers.target', 'proxroll.service']) assert.ok(directives('proxroll.timer').includes(`WantedBy=${wanted}`));
 });
 
-test('the plan must be sent before a run wherever the timer is enabled, also since an earlier release, and nowhere else', () => {
+test('sends the plan before a run only where the timer is enabled, including by an earlier release', () => {
   assert.ok(directives('proxroll.timer').includes('Upholds=proxroll-announce.timer'));
   const timer = directives('proxroll-announce.timer');
   assert.ok(timer.includes('PartOf=proxroll.timer'));
   assert.equal(timer.includes('[Install]'), false);
 });
 
-test('every link in the installed documents must lead to a file that is installed', () => {
+test('every link in the installed documents leads to an installed file', () => {
   const root = mkdtempSync(join(tmpdir(), 'proxroll-docs-'));
   try {
     const doc = join(root, 'debian/proxroll/usr/share/doc/proxroll');

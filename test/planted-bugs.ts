@@ -676,12 +676,12 @@ function buildSuccessResult(stdout: string): CommandResult {
 
 /** Makes each matching command repeat its first output forever. */
 function repeatFirstOutput(of: RegExp): (command: ShellCommand, answer: CommandResult) => string {
-  const said = new Map<string, string>();
+  const output = new Map<string, string>();
   return ({ argv }, { stdout }) => {
     const words = argv.join(' ');
     if (!of.test(words)) return stdout;
-    const first = said.get(words) ?? stdout;
-    said.set(words, first);
+    const first = output.get(words) ?? stdout;
+    output.set(words, first);
     return first;
   };
 }

@@ -8,7 +8,7 @@ import { plantedBugs } from './planted-bugs.ts';
 const withoutBug = new Map<string, readonly string[]>();
 
 for (const bug of plantedBugs)
-  test(`invariant ${bug.invariant} must catch it when ${bug.bug}`, async () => {
+  test(`invariant ${bug.invariant} detects that ${bug.bug}`, async () => {
     const { by, said, log } = await runWithPlantedBug(bug);
     assert.ok(by, `it said ${said.join('; ') || 'nothing'}\n${log.join('\n')}\nagain: npm run planted -- ${bug.invariant}`);
     const key = `${bug.hours} ${bug.scenario}`;
@@ -17,7 +17,7 @@ for (const bug of plantedBugs)
     assert.deepEqual(sound, [], 'without the bug nothing may be broken');
   });
 
-test('every invariant must have a planted bug that proves it can fail', () => {
+test('every invariant has a planted bug that proves it can fail', () => {
   assert.deepEqual(findInvariantsWithoutPlantedBug(plantedBugs), []);
   assert.deepEqual(findInvariantsWithoutPlantedBug([]).length, invariants.length);
 });

@@ -31,7 +31,7 @@ for (const release of readdirSync(folder)) {
   const read = (name: string): unknown => JSON.parse(readFileSync(new URL(`${release}/${name}.json`, folder), 'utf8'));
   const before = read('offered') as PublicInterface;
 
-  test(`every command, flag and config key of ${release} must still be there`, () => {
+  test(`keeps every command, flag and config key of ${release}`, () => {
     assert.ok(before.commands.length > 100 && before.configKeys.length > 50);
     // An argument that has become optional can still be given.
     const given = now.commands.map((command) => command.replaceAll(/\[(\S+?)\]/g, '<$1>'));
@@ -39,7 +39,7 @@ for (const release of readdirSync(folder)) {
     assert.deepEqual(findMissing(before.configKeys, now.configKeys), []);
   });
 
-  test(`exit codes, metrics and the fields of --json of ${release} must still mean what they meant`, () => {
+  test(`keeps the meaning of the exit codes, metrics and --json fields of ${release}`, () => {
     assert.deepEqual({ ...now.exitCodes, ...before.exitCodes }, now.exitCodes);
     assert.deepEqual(findMissing(before.metrics, now.metrics), []);
     const fields = Object.entries(before.json).flatMap(([command, all]) =>
@@ -48,7 +48,7 @@ for (const release of readdirSync(folder)) {
     assert.deepEqual(fields, []);
   });
 
-  test(`the state folder of ${release} must open whole, tell of its runs, and let the paused one go on to its end`, async () => {
+  test(`opens the state folder of ${release}, lists its runs, and finishes the paused one`, async () => {
     const service = await createServiceWithPausedRun();
     const { files } = service.disk;
     files.clear();
@@ -77,7 +77,7 @@ for (const release of readdirSync(folder)) {
   });
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))
-    test(`a configuration of ${release} must be accepted and mean what it meant`, async () => {
+    test(`accepts a configuration of ${release} with the same meaning`, async () => {
       const meant = flattenValues(read('config'));
       assert.ok(meant.size > 100);
       const means = flattenValues(await runConfigShow(readFileSync(new URL(`${release}/config.yaml`, folder), 'utf8')));
@@ -85,7 +85,7 @@ for (const release of readdirSync(folder)) {
     });
 
   if (existsSync(new URL(`${release}/household-state.json`, folder)))
-    test(`a run of ${release} through every stage must be told as it was`, async () => {
+    test(`reports an all-stages run of ${release} unchanged`, async () => {
       const { disk, ...service } = await restoreAllStagesService(read('household-state') as Readonly<Record<string, string>>);
       assert.ok(disk.files.size > 5);
       const report = JSON.parse(await service.outputOf('report', '--json')) as { nodes: readonly { node: string }[] };

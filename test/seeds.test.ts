@@ -9,21 +9,21 @@ import { withReplacedStepHandlers } from './planted-bug-runner.ts';
 import { formatSeedResult } from './seed-report.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
-test('a seed must give the same log every time', async () => {
+test('a seed gives the same log every time', async () => {
   const [once, again] = [await runSeed(8, runProxrollAgent), await runSeed(8, runProxrollAgent)];
   assert.ok(once.rehearsal.log.length > 50);
   assert.deepEqual(again.rehearsal.log, once.rehearsal.log);
   assert.deepEqual(once.wrong, []);
 });
 
-test('a seed must tell its world, its policy and its faults first', async () => {
+test('prints the world, policy and faults of a seed first', async () => {
   const lines = formatSeedResult(await runSeed(8, runProxrollAgent)).split('\n');
   assert.equal(lines[0], 'seed 8');
   for (const [index, word] of ['nodes: pve1', 'guests: ', 'quorum: ', 'config: ', 'swarm: '].entries())
     assert.ok(lines[index + 1]?.startsWith(`  ${word}`), lines[index + 1]);
 });
 
-test('a seed that finds a bug must say which and end with one command that repeats it', async () => {
+test('names the bug that a seed finds and ends with a command that reproduces it', async () => {
   const result = await withReplacedStepHandlers(
     (real) => ({
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
@@ -35,7 +35,7 @@ test('a seed that finds a bug must say which and end with one command that repea
   assert.ok(formatSeedResult(result).endsWith('  again: npm run seeds -- --only 7'));
 });
 
-test('a seed that was saved as a scenario must be replayed to the same log', async () => {
+test('a seed saved as a scenario replays to the same log', async () => {
   const { rehearsal } = await runSeed(8, runProxrollAgent);
   const replayed = await runScenario(parseScenario(serializeSeedAsScenario(8), 'seed-8.yaml'), runProxrollAgent);
   assert.deepEqual(replayed.log, rehearsal.log);
@@ -45,7 +45,7 @@ const found = new URL('seeds/', import.meta.url);
 
 // Each of these is the only test of some bug, so no change skips any of them.
 for (const name of readdirSync(found).sort()) {
-  test(`what chance found once must stay mended: ${name}`, async () => {
+  test(`a bug found by a random seed stays fixed: ${name}`, async () => {
     const { problems } = await runScenario(
       parseScenario(readFileSync(new URL(name, found), 'utf8'), `test/seeds/${name}`),
       runProxrollAgent,

@@ -19,7 +19,7 @@ import type { FaultInjectionPoint } from './sweep-scenarios.ts';
 
 const threeNodePoints = await listFaultInjectionPoints(readSweepScenario('settled-three-nodes'));
 
-test('a sweep must have every fault at every call or write', () => {
+test('a sweep injects every fault at every call or write', () => {
   for (const { title } of sweepFaults) {
     const counts = threeNodePoints.filter(({ fault }) => fault.title === title).map(({ count }) => count);
     assert.ok(counts.length > 50, title);
@@ -43,7 +43,7 @@ async function listModifyingCalls(): Promise<ReadonlyMap<number, string>> {
   return changing;
 }
 
-test('every order that is given must be among the places where its answer is lost, and where the run dies right after it', async () => {
+test('injects a lost response and a crash after every command that changes something', async () => {
   const places = await listFaultInjectionPoints(readSweepScenario('settled-three-nodes'), new Set());
   const orders = await listModifyingCalls();
   const all = [...new Set(orders.values())];
@@ -56,7 +56,7 @@ test('every order that is given must be among the places where its answer is los
   }
 });
 
-test('a scenario that begins like another must be swept only from where it goes its own way', async () => {
+test('sweeps a scenario only from the point where it diverges from another', async () => {
   const known = new Set<string>();
   const countsOf = async (name: string) => (await listFaultInjectionPoints(readSweepScenario(name), known)).map(({ count }) => count);
   const first = await countsOf('answer-to-the-reboot-is-lost');
@@ -66,13 +66,13 @@ test('a scenario that begins like another must be swept only from where it goes 
   assert.deepEqual(await countsOf('killed-while-a-node-reboots'), []);
 });
 
-test('every scenario must be swept', () => {
+test('sweeps every scenario', () => {
   const names = listSweepScenarioNames();
   assert.ok(names.length > 60);
   for (const name of names) assert.equal(readSweepScenario(name).name, name);
 });
 
-test('a sample must be the same every time, from all over the places', () => {
+test('samples deterministically across all injection points', () => {
   const sample = sampleEvenly(threeNodePoints, 9, 1);
   assert.deepEqual(sample, sampleEvenly(threeNodePoints, 9, 1));
   assert.notDeepEqual(sample, sampleEvenly(threeNodePoints, 9, 2));
@@ -80,12 +80,12 @@ test('a sample must be the same every time, from all over the places', () => {
 });
 
 for (const place of sampleEvenly(threeNodePoints, 9, 1))
-  test(`three nodes must be patched whatever happens: ${place.fault.title} at ${place.count}`, async () => {
+  test(`patches three nodes despite a fault: ${place.fault.title} at ${place.count}`, async () => {
     const result = await runWithFaultAt(place);
     assert.deepEqual(result.wrong, [], formatSweepFailure(place, result));
   });
 
-test('a moment of a golden log must be struck at the call that is told, and found once among scenarios that begin alike', async () => {
+test('injects a fault at the reported call, and deduplicates points among scenarios with the same start', async () => {
   const known = new Set<string>();
   const wanted = { size: 3, seed: 1, faults: ['killed after, back at once'] };
   const swept = readSweepScenario('answer-to-the-reboot-is-lost');
@@ -113,7 +113,7 @@ async function findRebootPoint(title: string): Promise<FaultInjectionPoint> {
   return place;
 }
 
-test('a bug that only shows after a death must be found, with one command that repeats it', async () => {
+test('finds a bug that appears only after a crash, with a command that reproduces it', async () => {
   const place = await findRebootPoint('killed before, back later');
   const result = await withReplacedStepHandlers(
     (real) => ({ reboot: { ...real.reboot, probe: () => Promise.resolve({ yes: true }) } }),

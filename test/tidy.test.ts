@@ -80,7 +80,7 @@ function mayPlaySimulator(path: string): boolean {
   return path === 'src/cli/commands/rehearse.ts' || path === 'src/cli/commands/demo.ts';
 }
 
-test('what every Debian machine needs must not know Proxmox VE, and nodes must know no later stage', () => {
+test('generic Debian code does not import Proxmox VE code, and node code imports no later stage', () => {
   const others: readonly (readonly [folder: string, mayNot: RegExp])[] = [
     ['src/stages/debian/', /^src\/stages\/(?!debian\/)/],
     ['src/stages/pve/', /^src\/stages\/(?!pve\/|debian\/)/],
@@ -94,7 +94,7 @@ test('what every Debian machine needs must not know Proxmox VE, and nodes must k
 });
 
 /** The shared folders are only for code that more than one stage needs. */
-test('what only one stage uses must lie in its folder', () => {
+test('keeps code that only one stage uses in the folder of that stage', () => {
   const readers = new Map<string, Set<string>>();
   for (const { path, imports } of readSources('src'))
     for (const other of imports) {
@@ -107,7 +107,7 @@ test('what only one stage uses must lie in its folder', () => {
   assert.deepEqual(wrong, []);
 });
 
-test('the clients of a stage must lead to nothing but itself and what the clients may see', () => {
+test('the clients of a stage depend only on that stage and on what clients may import', () => {
   const product = new Map(readSources('src').map((source) => [source.path, source]));
   const reached = (path: string, seen = new Set<string>()): ReadonlySet<string> => {
     for (const other of product.get(path)?.imports ?? []) if (!seen.has(other)) reached(other, seen.add(other));
@@ -124,7 +124,7 @@ test('the clients of a stage must lead to nothing but itself and what the client
   assert.deepEqual(wrong, []);
 });
 
-test('each folder of the nodes must know only those that come before it', () => {
+test('each node folder imports only the folders before it', () => {
   const folders = ['placement', 'clients', 'discovery', 'plan', 'checks', 'migration', 'steps', 'rollout'].map(
     (name) => `src/stages/pve/${name}/`,
   );
@@ -150,7 +150,7 @@ for (const folder of ['sim', 'src/web', 'src/report', 'src/notifications', 'src/
     assert.deepEqual([...left.keys()], [], 'those of a circle, and who imports them');
   });
 
-test('every folder of src must have a rule', () => {
+test('every folder in src has a rule', () => {
   const folders = new Set(readSources('src').map((source) => source.path.split('/').slice(0, 2).join('/')));
   assert.deepEqual(
     [...folders].filter((folder) => !(`${folder}/` in allowedImports) && !entryPoints.has(folder)),
@@ -161,7 +161,7 @@ test('every folder of src must have a rule', () => {
 /** These entry points wire the program to the real adapters. */
 const entryPoints: ReadonlySet<string> = new Set(['src/main.ts', 'src/connect.ts', 'src/page-main.ts']);
 
-test('only main.ts and connect.ts must know the real adapters', () => {
+test('only main.ts and connect.ts import the real adapters', () => {
   const wrong = sources.filter(
     ({ path, imports }) =>
       !entryPoints.has(path) && !path.startsWith('src/adapters/') && imports.some((other) => other.startsWith('src/adapters/')),
@@ -172,7 +172,7 @@ test('only main.ts and connect.ts must know the real adapters', () => {
   );
 });
 
-test('every import must lead to a file', () => {
+test('every import resolves to a file', () => {
   const wrong = [...sources, ...outside].flatMap(({ path, imports }) =>
     imports.filter((other) => !existsSync(join(root, other))).map((other) => `${path} imports ${other}`),
   );
@@ -204,7 +204,7 @@ const ambient: readonly [name: string, pattern: RegExp][] = [
   ['console', /\bconsole\.\w/],
 ];
 for (const [name, pattern] of ambient)
-  test(`only main.ts, the adapters and the simulated clock must use ${name}`, () => {
+  test(`only main.ts, the adapters and the simulated clock use ${name}`, () => {
     const wrong = sources.filter(
       ({ path, text }) => !ambientAccessFiles.some((edge) => edge.test(path)) && pattern.test(withoutSimulatedProcess(path, text)),
     );
@@ -219,7 +219,7 @@ function withoutSimulatedProcess(path: string, text: string): string {
   return path.startsWith('sim/') ? text.replaceAll(/\bprocess\.argv\b/g, '') : text;
 }
 
-test('there must be no default exports and no enums', () => {
+test('there are no default exports and no enums', () => {
   const wrong = [...sources, ...outside].filter(({ text }) => /^export default\b|^(export )?(const )?enum\b/m.test(text));
   assert.deepEqual(
     wrong.map(({ path }) => path),
@@ -227,7 +227,7 @@ test('there must be no default exports and no enums', () => {
   );
 });
 
-test('no file must be a drawer for everything', () => {
+test('no file is a catch-all', () => {
   const wrong = [...sources, ...outside].filter(({ path }) => /(^|\/)(utils?|helpers?|common|misc)(\/|\.|-)/.test(path));
   assert.deepEqual(
     wrong.map(({ path }) => path),
@@ -235,7 +235,7 @@ test('no file must be a drawer for everything', () => {
   );
 });
 
-test('only the build knows the bundler: dist must not be imported', () => {
+test('nothing imports dist', () => {
   const wrong = [...sources, ...outside].filter(({ imports }) => imports.some((other) => other.startsWith('dist/')));
   assert.deepEqual(
     wrong.map(({ path }) => path),
@@ -243,7 +243,7 @@ test('only the build knows the bundler: dist must not be imported', () => {
   );
 });
 
-test('the simulator must not be shipped with what changes the real world: sim must see no adapter', () => {
+test('the simulator imports no adapter, so it cannot change a real system', () => {
   const wrong = sources.filter(
     ({ path, imports }) => path.startsWith('sim/') && imports.some((other) => other.startsWith('src/adapters/')),
   );
@@ -253,7 +253,7 @@ test('the simulator must not be shipped with what changes the real world: sim mu
   );
 });
 
-test('a comment must state its fact in place: nobody who reads it has another list of facts', () => {
+test('comments state facts directly instead of citing an external list', () => {
   const citing = [...sources, ...outside].filter(({ path }) => /\bfacts? \d|house\sstyle/.test(readFileSync(join(root, path), 'utf8')));
   assert.deepEqual(
     citing.map(({ path }) => path),
@@ -261,7 +261,7 @@ test('a comment must state its fact in place: nobody who reads it has another li
   );
 });
 
-test('markup must be plain ASCII: the bundler cannot escape a tagged template, and Node would keep the whole program in twice the memory', () => {
+test('markup is plain ASCII, because the bundler cannot escape tagged templates and Node would double the memory for the source', () => {
   const wrong = sources.flatMap(({ path, text }) =>
     [...text.matchAll(/markup`[^`]*[^\x00-\x7f`]/g)].map(([found]) => `${path}: ${found.slice(-40)}`),
   );

@@ -35,7 +35,7 @@ const refused: readonly (readonly [tool: keyof typeof tools, words: readonly str
   ['planted', ['99'], /^usage: npm run planted \[-- NUMBER \| -- --drawn CHANGES\]; the invariants are 1 to \d+$/m],
 ];
 for (const [tool, words, says] of refused)
-  test(`'npm run ${tool} -- ${words.join(' ')}' must be refused by name, and nothing be run`, async () => {
+  test(`'npm run ${tool} -- ${words.join(' ')}' names the invalid argument and runs nothing`, async () => {
     await assert.rejects(tools[tool](words), (refusal) => {
       assert.ok(refusal instanceof ToolUsageError, String(refusal));
       assert.equal(refusal.exitCode, 2);
@@ -52,14 +52,14 @@ function started(...words: readonly string[]): { readonly status: number | null;
   return { status, stdout, stderr };
 }
 
-test('a tool that is started with words that make no sense must say so on its standard error, and end with 2', () => {
+test('a tool prints an error to stderr and exits 2 for invalid arguments', () => {
   const { stderr, ...end } = started('test/golden.ts', 'no-such-scenario');
   assert.deepEqual(end, { status: 2, stdout: '' });
   assert.match(stderr, /^there is no scenario no-such-scenario; /);
 });
 
 for (const tool of ['sweep', 'seeds'] as const)
-  test(`'npm run ${tool} -- --help' must say how it is called`, async () => {
+  test(`'npm run ${tool} -- --help' prints the usage`, async () => {
     await assert.rejects(tools[tool](['--help']), (asked) => {
       assert.ok(asked instanceof ToolUsageError, String(asked));
       assert.equal(asked.exitCode, 0);
@@ -68,7 +68,7 @@ for (const tool of ['sweep', 'seeds'] as const)
     });
   });
 
-test('a tool that is asked how it is called must say so on its standard output, and end with 0', () => {
+test('a tool prints its usage to stdout and exits 0 when asked for help', () => {
   const { stdout, ...end } = started('test/seeds.ts', '--help');
   assert.deepEqual(end, { status: 0, stderr: '' });
   assert.match(stdout, /^usage: npm run seeds -- /);

@@ -36,7 +36,7 @@ async function watched(setting: Pick<SimulatedProgramOptions, 'world' | 'config'
 
 const world = presetWorlds['three-nodes'] ?? { nodes: {} };
 
-test('live view and status must tell the package that apt is at, and how many there are', async () => {
+test('shows the current apt package and the total in the live view and status', async () => {
   const form = /pve\d: upgrading, \d+ of 11, (unpacking|setting up) [a-z][a-z0-9.+-]+ \(\d+:\d\d\)/;
   const [then, atEnd] = await watched({ world, config: '# nothing yet\n' }, form);
   assert.match(then, form);
@@ -44,7 +44,7 @@ test('live view and status must tell the package that apt is at, and how many th
   assert.doesNotMatch(atEnd, /upgrading, /);
 });
 
-test('the log of an upgrade must be in the folder of its run while it grows, each line once, and whole at the end', async () => {
+test('streams the upgrade log to the run folder, complete and without duplicate lines', async () => {
   const service = await SimulatedProgram.make({ world, config: '{}\n', ownNode: 'pve1' });
   const grown: string[] = [];
   const running = service.runs();
@@ -62,7 +62,7 @@ test('the log of an upgrade must be in the folder of its run while it grows, eac
   for (const part of parts) assert.ok(whole.startsWith(part.trimEnd()), part);
 });
 
-test('a package whose script hangs must be named while it does, on other machines too', async () => {
+test('names a package while its script hangs, also on other machines', async () => {
   const nas = {
     name: 'nas',
     product: 'omv',
@@ -77,7 +77,7 @@ test('a package whose script hangs must be named while it does, on other machine
   assert.match(then, form);
 });
 
-test('monitoring must get how far apt has come on which machine, and nothing of it once the run is over', async () => {
+test('exports apt progress per machine only while the run is active', async () => {
   const aptIn = (text: string) => text.match(/^proxroll_apt_\w+\{.*$/gm) ?? [];
   const apt = [{ stage: 'pve', machine: 'pve1', action: 'unpacking', count: 1, of: 2, sinceMs: 0 }] as const;
   const lastRun = { beganAtMs: 0, tookMs: 0, result: 'running', movedBytes: 0, guestsInterrupted: 0, loans: [], apt } as const;
@@ -95,10 +95,10 @@ test('monitoring must get how far apt has come on which machine, and nothing of 
   await service.runs();
   const written = service.figures.map(({ text }) => aptIn(text));
   const labels = String.raw`\{stage="pve",machine="pve3",action="(downloading|unpacking|setting up)",cluster="prod"\}`;
-  for (const told of [written.flat(), (await Promise.all(scrapes)).flatMap(aptIn)]) {
-    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_packages${labels} 11$`, 'm'));
-    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_packages_done${labels} \d+$`, 'm'));
-    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_package_since_timestamp_seconds${labels} [\d.]+$`, 'm'));
+  for (const reported of [written.flat(), (await Promise.all(scrapes)).flatMap(aptIn)]) {
+    assert.match(reported.join('\n'), new RegExp(String.raw`^proxroll_apt_packages${labels} 11$`, 'm'));
+    assert.match(reported.join('\n'), new RegExp(String.raw`^proxroll_apt_packages_done${labels} \d+$`, 'm'));
+    assert.match(reported.join('\n'), new RegExp(String.raw`^proxroll_apt_package_since_timestamp_seconds${labels} [\d.]+$`, 'm'));
   }
   assert.deepEqual(written.at(-1), []);
   const after = await refreshRunMetrics(old, service.disk.open(), false);

@@ -11,7 +11,7 @@ const reader = (files: Readonly<Record<string, string>>) => (file: string) => {
 };
 const passwd = 'root:x:0:0:root:/root:/bin/bash\nalice:x:1000:1000::/home/alice:/bin/bash\n';
 
-test('a caller must be the user behind sudo, else the one who logged in, with where from', async () => {
+test('identifies the caller as the sudo user or the login user, with their origin', async () => {
   const as = (uid: string) => reader({ '/proc/self/loginuid': uid, '/etc/passwd': passwd });
   assert.equal(await identifyInvokingUser({ SUDO_USER: 'bob' }, as('1000')), 'bob');
   assert.equal(await identifyInvokingUser({}, as('1000')), 'alice');
@@ -19,12 +19,12 @@ test('a caller must be the user behind sudo, else the one who logged in, with wh
   assert.equal(await identifyInvokingUser({}, as('2001')), 'user 2001');
 });
 
-test('a service must have no caller', async () => {
+test('reports no caller for a service', async () => {
   assert.equal(await identifyInvokingUser({}, reader({ '/proc/self/loginuid': '4294967295', '/etc/passwd': passwd })), undefined);
   assert.equal(await identifyInvokingUser({}, reader({})), undefined);
 });
 
-test('a start by a person must not pass for one by the timer, although systemd still names that', async () => {
+test('does not attribute a manual start to the timer, even if systemd still names it', async () => {
   const by = (triggeredUs: number, endedUs: number) =>
     wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, (unit) => Promise.resolve(unit === 'proxroll.timer' ? triggeredUs : endedUs));
   assert.equal(await wasStartedByTimer({}), false);
@@ -34,7 +34,7 @@ test('a start by a person must not pass for one by the timer, although systemd s
   assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, () => Promise.reject(new Error('no bus'))), true);
 });
 
-test('each wish must have its person, and the next one must not inherit it', async () => {
+test('attributes each request to its own caller, not to the previous one', async () => {
   const service = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
@@ -52,7 +52,7 @@ test('each wish must have its person, and the next one must not inherit it', asy
   assert.match((await service.calls(['report', run])).out.replaceAll(/\s+/g, ' '), /began \S+ \S+ by alice/);
 });
 
-test('the timer must be named as what it is', async () => {
+test('identifies a start by the timer', async () => {
   const service = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
@@ -66,7 +66,7 @@ test('the timer must be named as what it is', async () => {
   assert.match((await service.calls(['history', 'latest'])).out, /run cancelled by carol: /);
 });
 
-test('a hold must say who wants it, with or without a reason', async () => {
+test('records who set a hold, with or without a reason', async () => {
   const service = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config: '{}' });
   service.caller = 'alice';
   await service.calls(['hold', 'pve2']);
@@ -76,7 +76,7 @@ test('a hold must say who wants it, with or without a reason', async () => {
   assert.match(out, /pve3[^]*reason: new disk, by alice/);
 });
 
-test('a start that systemd refused must leave no name for the next one', async () => {
+test('does not carry the caller of a refused start over to the next start', async () => {
   const refused = { exitCode: 1, stdout: '', stderr: 'Failed to start proxroll.service\n' };
   const service = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },

@@ -53,7 +53,7 @@ const started: Partial<CliActions> = {
   },
 };
 
-test('check must exit 0 when nothing blocks, warnings or not', async () => {
+test('check exits 0 when nothing blocks, even with warnings', async () => {
   const { exit, out, err } = await runFakeCli(['check'], { actions: checking(warning) });
   assert.match(out, /^Ready: 2 nodes, \d+ packages?, \d reboots?, no estimate yet, 1 warning\.\n/);
   assert.deepEqual({ exit, err }, { exit: 0, err: '' });
@@ -69,15 +69,15 @@ const standings: readonly [state: string, runs: Partial<CliActions>, exit: numbe
   ['a run that was interrupted', stored(running), 4, /run \S+ was interrupted \[lock\] fix: continue it: proxroll resume, or cancel it/],
   ['a run that is going on', stored(running, true), 5, /run \S+ is in progress \[lock\] fix: watch it with: proxroll status --follow/],
 ];
-for (const [state, runs, exit, told] of standings)
-  test(`check and plan must say that ${state} keeps another from starting, and plan must not offer one`, async () => {
+for (const [state, runs, exit, reported] of standings)
+  test(`check and plan report that ${state} blocks a new run, and plan does not offer one`, async () => {
     const commands = [
       await runFakeCli(['check'], { actions: { ...checking(warning), ...runs } }),
       await runFakeCli(['plan'], { actions: { ...planning(warning), ...runs } }),
     ];
     for (const { out, exit: code } of commands) {
       assert.match(out, /A run cannot start: 1 reason, 1 warning\./);
-      assert.match(out.replaceAll(/\s+/g, ' '), told);
+      assert.match(out.replaceAll(/\s+/g, ' '), reported);
       assert.doesNotMatch(out, /To run exactly this/);
       assert.equal(code, exit);
     }
@@ -88,7 +88,7 @@ for (const [state, runs, exit, told] of standings)
     assert.deepEqual([blocked, findings.map(({ check, severity }) => `${check} ${severity}`)], [true, ['lock blocker']]);
   });
 
-test('check must say that a journal that cannot be read keeps a run from starting, also one that is not the newest', async () => {
+test('check reports that any unreadable journal blocks a run, even an older one', async () => {
   const damagedRun = { kind: 'damaged' as const, run: 'r', detail: 'line 3 is not JSON' };
   for (const runs of [[damagedRun], [damagedRun, { kind: 'read' as const, state: finished }]]) {
     const { exit, out } = await runFakeCli(['check'], { actions: { ...checking(), readRuns: () => Promise.resolve(runs) } });
@@ -100,7 +100,7 @@ test('check must say that a journal that cannot be read keeps a run from startin
   }
 });
 
-test('check must still make its checks when the newest journal cannot be read', async () => {
+test('check still runs when the newest journal is unreadable', async () => {
   const actions = {
     ...checking(),
     readRuns: () => Promise.resolve([{ kind: 'damaged' as const, run: 'r', detail: 'line 3 is not JSON' }]),
@@ -110,27 +110,27 @@ test('check must still make its checks when the newest journal cannot be read', 
   assert.equal(exit, 3);
 });
 
-test('check must exit 3 when a finding blocks', async () => {
+test('check exits 3 when a finding blocks', async () => {
   assert.equal((await runFakeCli(['check'], { actions: checking(warning, blocker) })).exit, 3);
 });
 
-test('check must exit 3 when something is unknown', async () => {
+test('check exits 3 when something is unknown', async () => {
   assert.equal((await runFakeCli(['check'], { actions: checking({ ...blocker, severity: 'unknown' }) })).exit, 3);
 });
 
-test('check --json must print the same findings as data', async () => {
+test('check --json prints the same findings as data', async () => {
   const { exit, out } = await runFakeCli(['check', '--json'], { actions: checking(warning, blocker) });
   assert.deepEqual(JSON.parse(out), { blocked: true, findings: [blocker, warning] });
   assert.equal(exit, 3);
 });
 
-test('plan must show the plan and what stands against it', async () => {
+test('plan shows the plan and its blockers', async () => {
   const { exit, out } = await runFakeCli(['plan'], { actions: planning(blocker) });
   assert.match(out, /^nodes, one at a time\n[^]*\nA run cannot start: 1 reason\.\n/);
   assert.equal(exit, 3);
 });
 
-test('plan --changes must list every package with what is written about it, or why nothing is', async () => {
+test('plan --changes lists every package with its changelog, or why there is none', async () => {
   const written = [
     {
       name: 'openssl',
@@ -154,7 +154,7 @@ test('plan --changes must list every package with what is written about it, or w
   assert.deepEqual(changes, written);
 });
 
-test('plan must pass on the nodes that were asked for, each once', async () => {
+test('plan passes on each requested node once', async () => {
   const { asked } = await runFakeCli(['plan', '--node', 'pve2', '--node', 'pve3', '--node', 'pve2', '--json'], { actions: planning() });
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":["pve2","pve3"]}']);
 });
@@ -162,7 +162,7 @@ test('plan must pass on the nodes that were asked for, each once', async () => {
 const digest = computePlanDigest(plan);
 const otherPlan: Plan = { ...plan, tracks: plan.tracks.slice(1) };
 
-test('plan must name the digest with which exactly this can be run, and not when it cannot', async () => {
+test('plan prints its digest only when the plan can be run', async () => {
   assert.match(
     (await runFakeCli(['plan'], { actions: planning() })).out,
     new RegExp(`\nTo run exactly this plan: proxroll run --plan ${digest}\n$`),
@@ -172,7 +172,7 @@ test('plan must name the digest with which exactly this can be run, and not when
   assert.deepEqual(JSON.parse(out), { digest, blocked: false, findings: [], plan: JSON.parse(JSON.stringify(plan)) });
 });
 
-test('plan diff must name by node what is only in one of two plans, kept, in a file or made now', async () => {
+test('plan diff lists the differences per node between stored, file and fresh plans', async () => {
   const { exit, out } = await runFakeCli(['plan', 'diff', digest, 'now'], {
     actions: {
       readSavedPlan: () => Promise.resolve(plan),
@@ -191,7 +191,7 @@ test('plan diff must name by node what is only in one of two plans, kept, in a f
   assert.equal(same.out, 'The plans are identical.\n');
 });
 
-test('plan diff must refuse what is no plan', async () => {
+test('plan diff rejects input that is not a plan', async () => {
   const { exit, err } = await runFakeCli(['plan', 'diff', 'a.json', 'b.json'], {
     environment: { readText: () => Promise.resolve('{"plan": 1}') },
   });
@@ -201,13 +201,13 @@ test('plan diff must refuse what is no plan', async () => {
 
 const noSavedPlan = { readSavedPlan: () => Promise.resolve(undefined) };
 
-test('run --plan must start without asking when the plan is still that one', async () => {
+test('run --plan starts without prompting when the plan is unchanged', async () => {
   const { exit, asked } = await runFakeCli(['run', '--plan', digest], { actions: { ...planning(), ...started, ...noSavedPlan } });
   assert.equal(exit, 0);
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'readSavedPlan', `startService {"nodes":[],"plan":"${digest}"}`, 'followRun']);
 });
 
-test('run --plan must refuse when the cluster has changed, say how, and start nothing', async () => {
+test('run --plan starts nothing and shows the difference when the cluster has changed', async () => {
   const { exit, err, asked } = await runFakeCli(['run', '--plan', '0123456789ab'], {
     actions: { ...planning(), ...noSavedPlan, describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration') },
   });
@@ -217,7 +217,7 @@ test('run --plan must refuse when the cluster has changed, say how, and start no
   assert.ok(!asked.some((name) => name.startsWith('startService')));
 });
 
-test('run --dry-run --plan must refuse a plan that is no longer what would be done', async () => {
+test('run --dry-run --plan rejects an outdated plan', async () => {
   const actions: Partial<CliActions> = {
     ...noSavedPlan,
     startOrResume: () => Promise.resolve({ kind: 'dry-run', findings: [], plan, refused: 'pve2: apt-get update' }),
@@ -253,12 +253,12 @@ const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: 
   ],
 ];
 for (const [argv, actions, exit, json] of silentBefore)
-  test(`${argv} --json must print JSON when it is ${JSON.stringify(json)}`, async () => {
+  test(`${argv} --json prints JSON when the result is ${JSON.stringify(json)}`, async () => {
     const called = await runFakeCli([...argv.split(' '), '--json'], { actions });
     assert.deepEqual([called.exit, JSON.parse(called.out)], [exit, json]);
   });
 
-test('a run must be able to be paused although the configuration is broken', async () => {
+test('pauses a run even when the configuration is invalid', async () => {
   const { exit, out } = await runFakeCli(['pause'], {
     actions: { sendControlRequest: () => Promise.resolve('told') },
     environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
@@ -276,8 +276,8 @@ const namedFiles: readonly [argv: string, environment: Partial<CliEnvironment>, 
   ['report -o x', { writeText: nowhere('ENAMETOOLONG') }, /^proxroll: x could not be written\n {4}seen: ENAMETOOLONG/],
   ['bundle latest -o x', { writeBytes: nowhere('ENOTDIR') }, /^proxroll: x was not written: a part of its path is not a folder/],
 ];
-for (const [argv, environment, told] of namedFiles)
-  test(`a file that cannot be used must be no bug: ${argv}, ${told.source}`, async () => {
+for (const [argv, environment, reported] of namedFiles)
+  test(`a file that cannot be used must be no bug: ${argv}, ${reported.source}`, async () => {
     const actions: Partial<CliActions> = {
       ...stored(finished),
       findRun: () => Promise.resolve('20261122-0400-3fa9'),
@@ -286,11 +286,11 @@ for (const [argv, environment, told] of namedFiles)
       redact: (text) => text,
     };
     const { exit, err } = await runFakeCli(argv.split(' '), { actions, environment });
-    assert.match(err, told);
+    assert.match(err, reported);
     assert.equal(exit, 2);
   });
 
-test('a report that is to be a file must not end well where there is no run to report, but as JSON', async () => {
+test('fails to write a report file when there is no run, except as JSON', async () => {
   const written: string[] = [];
   const writeText = (file: string, text: string) => Promise.resolve(void written.push(file, text));
   for (const argv of [
@@ -306,7 +306,7 @@ test('a report that is to be a file must not end well where there is no run to r
   assert.deepEqual(written, ['x', '{\n  "phase": "none"\n}\n']);
 });
 
-test('run must not start anything when nobody can be asked', async () => {
+test('run starts nothing when it cannot prompt for confirmation', async () => {
   const { exit, err, out, asked } = await runFakeCli(['run'], { interactive: false });
   assert.match(
     err,
@@ -315,11 +315,11 @@ test('run must not start anything when nobody can be asked', async () => {
   assert.deepEqual({ exit, out, asked }, { exit: 2, out: '', asked: [] });
 });
 
-test('run --json must not ask either', async () => {
+test('run --json does not prompt either', async () => {
   assert.equal((await runFakeCli(['run', '--json'], { interactive: true })).exit, 2);
 });
 
-test('run must show the plan, ask, and start only after a yes', async () => {
+test('run shows the plan, prompts, and starts only after a yes', async () => {
   const { exit, asked, out } = await runFakeCli(['run', '--node', 'pve2'], {
     interactive: true,
     answer: 'y',
@@ -337,7 +337,7 @@ test('run must show the plan, ask, and start only after a yes', async () => {
 });
 
 for (const answer of ['', 'n', 'yeah', undefined])
-  test(`run must not start on the answer ${JSON.stringify(answer)}`, async () => {
+  test(`run does not start on the answer ${JSON.stringify(answer)}`, async () => {
     const { exit, err, asked } = await runFakeCli(['run'], {
       interactive: true,
       ...(answer === undefined ? {} : { answer }),
@@ -347,25 +347,25 @@ for (const answer of ['', 'n', 'yeah', undefined])
     assert.deepEqual({ exit, err }, { exit: 0, err: 'Nothing was started.\n' });
   });
 
-test('run must not ask where nothing is to be done', async () => {
+test('run does not prompt when there is nothing to do', async () => {
   const idle = { ...plan, tracks: [] };
   const actions = { ...planning(), plan: () => Promise.resolve({ snapshot: clusterState(), findings: [], plan: idle }) };
   const { exit, err, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions });
   assert.deepEqual({ exit, err, asked }, { exit: 0, err: 'Nothing was started.\n', asked: ['readRuns', 'plan {"nodes":[]}'] });
 });
 
-test('run --yes must not ask', async () => {
+test('run --yes does not prompt', async () => {
   const { asked, exit } = await runFakeCli(['run', '--yes'], { actions: { ...planning(), ...started } });
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'startService {"nodes":[]}', 'followRun']);
   assert.equal(exit, 0);
 });
 
-test('run must not ask when a finding blocks', async () => {
+test('run does not prompt when a finding blocks', async () => {
   const { exit, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions: planning(blocker) });
   assert.deepEqual({ exit, asked }, { exit: 3, asked: ['readRuns', 'plan {"nodes":[]}'] });
 });
 
-test('run must not begin beside a run that is paused', async () => {
+test('run does not start while another run is paused', async () => {
   const { exit, err } = await runFakeCli(['run', '--yes'], { actions: stored(paused) });
   assert.match(
     err.replaceAll(/\s+/g, ' '),
@@ -374,11 +374,11 @@ test('run must not begin beside a run that is paused', async () => {
   assert.equal(exit, 4);
 });
 
-test('run must not begin beside a run that is going on', async () => {
+test('run does not start while another run is active', async () => {
   assert.equal((await runFakeCli(['run', '--yes'], { actions: stored(running, true) })).exit, 5);
 });
 
-test('run --yes --json must have the answer alone on stdout', async () => {
+test('run --yes --json prints only the result to stdout', async () => {
   const { out } = await runFakeCli(['run', '--yes', '--json'], { actions: { ...planning(), ...started } });
   assert.equal((JSON.parse(out) as { phase: string }).phase, 'finished');
 });
@@ -412,7 +412,7 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
   ],
 ];
 for (const [outcome, exit, service, dry] of outcomes) {
-  test(`a service whose run is ${outcome.kind} must exit ${exit} and say so with a priority`, async () => {
+  test(`the service exits ${exit} and logs with a priority when its run is ${outcome.kind}`, async () => {
     const called = await runFakeCli(['run', '--service'], { actions: ending(outcome) });
     assert.match(called.out, service);
     assert.ok(
@@ -423,7 +423,7 @@ for (const [outcome, exit, service, dry] of outcomes) {
     );
     assert.equal(called.exit, exit);
   });
-  test(`a dry run that is ${outcome.kind} must exit ${exit} and answer on stdout, as text and as JSON`, async () => {
+  test(`a dry run that is ${outcome.kind} exits ${exit} and prints its result as text or JSON`, async () => {
     const called = await runFakeCli(['run', '--dry-run'], { actions: ending(outcome) });
     assert.match(called.out, dry);
     assert.equal(called.exit, exit);
@@ -432,26 +432,26 @@ for (const [outcome, exit, service, dry] of outcomes) {
   });
 }
 
-test('a pause that somebody ordered must be no failure of the service, and of any other its last line must say what the exit code means', async () => {
+test('the service does not fail on a requested pause, and explains the exit code of any other', async () => {
   const asked = { code: 'asked', what: 'the run was asked to pause', seen: '', next: 'go on with: proxroll resume' } as const;
-  const told: string[] = [];
+  const reported: string[] = [];
   const ends = (state: RunState) =>
     runFakeCli(['run', '--service'], {
-      actions: { ...ending({ kind: 'paused', state }), setServiceStatus: (text) => void told.push(text) },
+      actions: { ...ending({ kind: 'paused', state }), setServiceStatus: (text) => void reported.push(text) },
     });
   const ordered = await ends(toRunState([...untilReboot, [210, { type: 'run.paused', ...asked }]]));
   assert.deepEqual([ordered.exit, /exit code/.test(ordered.out)], [0, false]);
-  assert.equal(told.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
+  assert.equal(reported.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
   const other = await ends(paused);
   assert.match(other.out, /\n<6>exit code 4 means "paused"; the label that systemd shows for this code does not apply\n$/);
   assert.equal(other.exit, 4);
 });
 
-test('the service must write every event with its priority and tell systemd where it is', async () => {
-  const told: string[] = [];
+test('the service logs every event with its priority and reports its status to systemd', async () => {
+  const reported: string[] = [];
   const { out } = await runFakeCli(['run', '--service'], {
     actions: {
-      setServiceStatus: (text) => void told.push(text),
+      setServiceStatus: (text) => void reported.push(text),
       startOrResume: ({ onEvent, onFindings }) => {
         onFindings([warning, { ...warning, severity: 'info' }]);
         let state: RunState | undefined;
@@ -464,11 +464,11 @@ test('the service must write every event with its priority and tell systemd wher
   assert.equal(written[0], '<4>warning: pve2: a pool is full [zfs]; seen: 91 %; next: free space');
   assert.match(written[1] ?? '', /^<6>run 20261122-0400-3fa9 began on pve1/);
   assert.match(out, /\n<3>run paused at pve2 \[rejoin/);
-  assert.equal(told[0], 'inspecting the cluster');
-  assert.ok(told.includes('0 of 2 nodes done; pve2: upgrade (2 packages pending)'));
+  assert.equal(reported[0], 'inspecting the cluster');
+  assert.ok(reported.includes('0 of 2 nodes done; pve2: upgrade (2 packages pending)'));
 });
 
-test('an error in the service must carry the priority of an error on every line', async () => {
+test('logs every line of a service error with error priority', async () => {
   const { err, exit } = await runFakeCli(['run', '--service'], {
     actions: { setServiceStatus: () => undefined, startOrResume: () => Promise.reject(new Error('boom')) },
   });
@@ -510,7 +510,7 @@ for (const [obligation, actions, exit, out, err] of statuses)
     assert.match(json.phase, /^(none|running|paused|finished)$/);
   });
 
-test('status must tell who is on hold, until when and why, and of whom it is not known', async () => {
+test('status lists holds with their expiry and reason, and nodes whose hold is unknown', async () => {
   const text = 'until: 2026-12-01T06:00:00.000Z\nreason: a disk is being replaced';
   const holds: CliActions['holds'] = () =>
     Promise.resolve([
@@ -527,7 +527,7 @@ test('status must tell who is on hold, until when and why, and of whom it is not
   }
 });
 
-test('status --follow must tell every event and end as the run ended', async () => {
+test('status --follow prints every event and exits with the outcome of the run', async () => {
   const { out, exit } = await runFakeCli(['status', '--follow'], { actions: { ...stored(running, true), ...started } });
   assert.match(out, /^04:00:00 {2}run 20261122-0400-3fa9 began[^]*2 nodes patched in 6 min 43 s/);
   assert.equal(exit, 0);
@@ -554,7 +554,7 @@ for (const [obligation, followed, exit, err] of follows)
     assert.equal(called.exit, exit);
   });
 
-test('following: when the own node reboots that must be said, and is no failure', async () => {
+test('following a run reports a reboot of the local node without failing', async () => {
   const own = toRunState(
     untilReboot.map(([seconds, event]) => [seconds, event.type === 'run.began' ? { ...event, node: 'pve2', bootId: 'b2' } : event]),
   );
@@ -565,7 +565,7 @@ test('following: when the own node reboots that must be said, and is no failure'
   assert.equal(called.exit, 0);
 });
 
-test('^C while following must reach the follower, and only it', async () => {
+test('sends ^C only to the follower', async () => {
   const called = await runFakeCli(['resume'], {
     environment: {
       onInterrupt: (listener) => {
@@ -582,7 +582,7 @@ test('^C while following must reach the follower, and only it', async () => {
   assert.match(called.err, /No longer watching/);
 });
 
-test('resume must start the service only when nobody carries the run', async () => {
+test('resume starts the service only when no process is executing the run', async () => {
   const free = await runFakeCli(['resume'], { actions: { ...stored(paused), ...started } });
   const carried = await runFakeCli(['resume'], { actions: { ...stored(running, true), ...started } });
   assert.deepEqual(
@@ -594,12 +594,12 @@ test('resume must start the service only when nobody carries the run', async () 
   );
 });
 
-test('resume without an unfinished run must start nothing', async () => {
+test('resume starts nothing without an unfinished run', async () => {
   const { err, exit, asked } = await runFakeCli(['resume'], { actions: stored(finished) });
   assert.deepEqual({ err, exit, asked }, { err: 'There is no paused run to resume.\n', exit: 0, asked: ['isServiceActive', 'readRuns'] });
 });
 
-test('status must say that a run is being cancelled, by whom, and what is still to undo', async () => {
+test('status shows that a run is being cancelled, by whom, and what remains to undo', async () => {
   const { out } = await runFakeCli(['status'], { actions: stored({ ...paused, cancelling: { by: 'bob' } }, true) });
   assert.match(out, /^run \S+ of \S+: being cancelled by bob\n[^]*pve2 is in HA maintenance/);
   assert.doesNotMatch(out, /proxroll resume/);
@@ -626,14 +626,14 @@ function ends(state: RunState): Partial<CliActions> {
   return { cancel: () => Promise.resolve('accepted'), followRun: () => Promise.resolve({ kind: 'ended', state }) };
 }
 
-test('loans must list what is out for a run that is not over, although the clock was set back since an earlier one', async () => {
+test('loans lists the temporary changes of an unfinished run even after the clock was set back', async () => {
   const readRuns: CliActions['readRuns'] = () => Promise.resolve([paused, finished].map((state) => ({ kind: 'read', state })));
   const { out } = await runFakeCli(['loans'], { actions: { ...stored(paused), readRuns } });
   assert.equal(out, (await runFakeCli(['loans'], { actions: stored(paused) })).out);
   assert.notEqual(out, 'No temporary changes are in place.\n');
 });
 
-test('loans must list what is out with the command that gives it back', async () => {
+test('loans lists each temporary change with the command that undoes it', async () => {
   const { out } = await runFakeCli(['loans'], { actions: stored(paused) });
   assert.match(
     out,
@@ -642,7 +642,7 @@ test('loans must list what is out with the command that gives it back', async ()
   assert.equal((await runFakeCli(['loans'], { actions: stored(undefined) })).out, 'No temporary changes are in place.\n');
 });
 
-test('history must list runs, and tell one of them', async () => {
+test('history lists runs and shows a single run', async () => {
   const actions: Partial<CliActions> = {
     mapRuns: (take) => Promise.resolve([take({ kind: 'read', state: finished })]),
     readRun: () => Promise.resolve({ state: finished, entries: toJournalEntries(untilFinished) }),
@@ -655,7 +655,7 @@ test('history must list runs, and tell one of them', async () => {
   );
 });
 
-test('a newest run that cannot be read must be said, with exit code 3', async () => {
+test('exits 3 with a message when the newest run is unreadable', async () => {
   const actions: Partial<CliActions> = {
     readRuns: () => Promise.resolve([{ kind: 'damaged', run: 'r', detail: 'line 3 is not JSON' }]),
     isServiceActive: () => Promise.resolve(false),
@@ -668,14 +668,14 @@ test('a newest run that cannot be read must be said, with exit code 3', async ()
 
 const problem = { file: '/c.yaml', line: 2, column: 1, what: 'unknown key foo' };
 
-test('config check must print every problem and exit 2', async () => {
+test('config check prints every problem and exits 2', async () => {
   const { out, exit } = await runFakeCli(['config', 'check'], {
     environment: { readConfig: () => Promise.resolve({ problems: [problem, { ...problem, line: 3 }] }) },
   });
   assert.deepEqual({ out, exit }, { out: '/c.yaml:2:1: unknown key foo\n/c.yaml:3:1: unknown key foo\n', exit: 2 });
 });
 
-test('config check must say that a configuration is valid', async () => {
+test('config check confirms a valid configuration', async () => {
   const out = 'The configuration is valid. All settings have their default values.\n';
   assert.deepEqual(await runFakeCli(['config', 'check']), { exit: 0, out, err: '', asked: [] });
 });
@@ -695,7 +695,7 @@ for (const command of [
   'config show',
   'config sudoers',
 ])
-  test(`with a broken configuration nothing must be touched by: ${command}`, async () => {
+  test(`changes nothing when the configuration is invalid: ${command}`, async () => {
     const { exit, err, asked } = await runFakeCli(command.split(' '), {
       environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
     });
@@ -703,12 +703,12 @@ for (const command of [
     assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
   });
 
-test('config show must print the values in force', async () => {
+test('config show prints the effective values', async () => {
   assert.match((await runFakeCli(['config', 'show', '--all'])).out, /^ssh_user: root {2}# default$/m);
   assert.equal((JSON.parse((await runFakeCli(['config', 'show', '--json'])).out) as { drain: string }).drain, 'auto');
 });
 
-test('config sudoers must print one rule for the user of the configuration and say that it is as good as root, and none for root', async () => {
+test('config sudoers prints one rule with a root-equivalence warning, and no rule for root', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ ssh_user: 'patcher' }) });
   const { out } = await runFakeCli(['config', 'sudoers'], { environment: { readConfig } });
   assert.match(out, /^# This makes patcher equivalent to root on this node.*\n(#.*\n)*patcher ALL=\(root\) NOPASSWD: ALL\n$/);
@@ -721,7 +721,7 @@ for (const argv of [
   ['-c', '/my.yaml', '-d', 'config', 'check'],
   ['config', 'check', '--config', '/my.yaml', '--debug'],
 ])
-  test(`global options must count wherever they stand: ${argv.join(' ')}`, async () => {
+  test(`accepts global options in any position: ${argv.join(' ')}`, async () => {
     const seen: GlobalCliOptions[] = [];
     await runFakeCli(argv, {
       environment: {
@@ -734,7 +734,7 @@ for (const argv of [
     assert.deepEqual(seen, [{ configFile: '/my.yaml', debug: true }]);
   });
 
-test('demo must run with its options, be watched, and end with its report', async () => {
+test('demo runs with its options, shows progress and ends with a report', async () => {
   const { out, err, exit } = await runFakeCli(['demo', '--seed', '7', '--speed', '0'], {
     environment: {
       demo: ({ seed, speed }, watcher) => {
@@ -760,7 +760,7 @@ test('logs an error and exits 4 when the timer leaves a paused run alone', async
   assert.equal(exit, 4);
 });
 
-test('a timer must start nothing while the cluster is on hold, and that is no failure', async () => {
+test('the timer starts nothing and does not fail while the cluster is on hold', async () => {
   const path = '/etc/proxroll/maintenance';
   const { exit, out } = await runFakeCli(['run', '--service'], {
     actions: ending({ kind: 'held', hold: { known: true, path, text: 'new switches\nuntil: 2026-12-01' } }),
@@ -773,10 +773,10 @@ test('a timer must start nothing while the cluster is on hold, and that is no fa
   assert.equal(exit, 0);
 });
 
-test('hold and unhold must be about one node or the whole cluster', async () => {
+test('hold and unhold require one node or the whole cluster', async () => {
   const held: unknown[] = [];
   const actions: Partial<CliActions> = {
-    hold: (node, wish) => Promise.resolve(void held.push([node, wish])),
+    hold: (node, action) => Promise.resolve(void held.push([node, action])),
     unhold: (node) => Promise.resolve(void held.push(node)),
     ...holding(),
   };
@@ -790,7 +790,7 @@ test('hold and unhold must be about one node or the whole cluster', async () => 
   assert.deepEqual(held, [[undefined, { reason: 'new switches' }], undefined]);
 });
 
-test('history verify must name every journal that cannot be trusted and exit 3', async () => {
+test('history verify names every untrustworthy journal and exits 3', async () => {
   const runs = [
     { kind: 'read' as const, state: finished },
     { kind: 'damaged' as const, run: '20260101-0400-aaaa', detail: 'line 3 is not JSON' },
@@ -800,22 +800,22 @@ test('history verify must name every journal that cannot be trusted and exit 3',
   assert.equal(exit, 3);
 });
 
-test('pause and stop must be told to the run that goes on, and say so when nobody would hear it', async () => {
-  const told: string[] = [];
-  const tellRun = (wish: string) => {
-    told.push(wish);
+test('pause and stop signal the active run, and report when there is none', async () => {
+  const reported: string[] = [];
+  const tellRun = (action: string) => {
+    reported.push(action);
     return Promise.resolve('told' as const);
   };
   assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: tellRun } })).exit, 0);
   assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: tellRun } })).exit, 0);
-  assert.deepEqual(told, ['pause', 'stop']);
+  assert.deepEqual(reported, ['pause', 'stop']);
   const idle = { ...stored(paused), sendControlRequest: () => Promise.resolve('idle' as const) };
   const { exit, err } = await runFakeCli(['pause'], { actions: idle });
   assert.match(err, /was interrupted; continue it/);
   assert.equal(exit, 4);
 });
 
-test('hold must refuse a time that is over: nothing would be held', async () => {
+test('hold rejects a time in the past', async () => {
   const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', '2020-01-01'], { actions: {} });
   assert.equal(exit, 2);
   assert.match(
@@ -824,12 +824,12 @@ test('hold must refuse a time that is over: nothing would be held', async () => 
   );
 });
 
-test('the time of a hold must be told, and left on the node, by the clock of this node', async () => {
+test('uses the clock of the local node to show and store the time of a hold', async () => {
   const was = process.env['TZ'];
   process.env['TZ'] = 'Europe/Berlin';
   try {
     const texts: string[] = [];
-    const hold: CliActions['hold'] = (_node, wish) => Promise.resolve(void texts.push(formatHoldFile(wish)));
+    const hold: CliActions['hold'] = (_node, action) => Promise.resolve(void texts.push(formatHoldFile(action)));
     const { out } = await runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', '2027-07-01'], {
       actions: { hold, ...holding() },
     });
@@ -843,7 +843,7 @@ test('the time of a hold must be told, and left on the node, by the clock of thi
   }
 });
 
-test('what runs have left on this node must be told although Proxmox VE does not answer', async () => {
+test('reports what runs left on the local node even when Proxmox VE does not respond', async () => {
   const needs: string[] = [];
   const environment = (actions: Partial<CliActions>): Partial<CliEnvironment> => ({
     connect: (_globals, _config, need) => {
@@ -867,10 +867,10 @@ test('what runs have left on this node must be told although Proxmox VE does not
   assert.equal(needs.at(-1), 'cluster');
 });
 
-test('hold must refuse a time that is none, and pass on a reason and a time', async () => {
+test('hold rejects an invalid time, and passes on a valid reason and time', async () => {
   const held: unknown[] = [];
-  const hold = (node: string, wish: unknown) => {
-    held.push([node, wish]);
+  const hold = (node: string, action: unknown) => {
+    held.push([node, action]);
     return Promise.resolve();
   };
   const until = (time: string) =>
@@ -903,7 +903,7 @@ for (const argv of [
   const [command = ''] = argv;
   const acts = (asked: readonly string[]) => asked.includes(command);
 
-  test(`${command} must not touch what a person wrote unless that person says so`, async () => {
+  test(`${command} leaves a manually written hold alone unless explicitly overridden`, async () => {
     const actions = { ...done, ...holding('waits for Ada\nask her first') };
     const alone = await runFakeCli(argv, { actions });
     assert.match(
@@ -921,7 +921,7 @@ for (const argv of [
     assert.ok(acts(forced.asked));
   });
 
-  test(`${command} must go on without asking where proxroll itself wrote the hold, or it is over`, async () => {
+  test(`${command} does not prompt for a hold that proxroll wrote or that has expired`, async () => {
     for (const text of [formatHoldFile({ reason: 'new disk' }), 'Ada\nuntil: 2026-11-01']) {
       const { exit, out, asked } = await runFakeCli(argv, { actions: { ...done, ...holding(text) } });
       assert.deepEqual([exit, acts(asked)], [0, true]);
@@ -930,14 +930,14 @@ for (const argv of [
   });
 }
 
-test('hold must refuse where no run would heed the file it writes', async () => {
+test('hold refuses to write a file that no run would read', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ hold_paths: ['/srv/maintenance'] }) });
   const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'x'], { environment: { readConfig } });
   assert.match(err, /^proxroll: pve2 was not put on hold: runs would ignore the hold file\n/);
   assert.equal(exit, 2);
 });
 
-test('unhold must say when the node is still on hold, or was on none', async () => {
+test('unhold reports when the node is still on hold or was not on hold', async () => {
   const site = await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding('backup server moves', '/srv/maintenance') } });
   assert.match(
     site.out,

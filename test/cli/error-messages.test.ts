@@ -136,17 +136,17 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
   ],
 ];
 for (const [error, exit, text] of cases)
-  test(`an error must say what, seen and next, and exit ${exit}: ${text[0] ?? ''}`, () => {
+  test(`prints the error, evidence and next step, and exits ${exit}: ${text[0] ?? ''}`, () => {
     assert.deepEqual(formatCliError(error, options).trimEnd().split('\n'), text);
     assert.equal(explainError(error).exit, exit);
   });
 
-test('every kind of silence must have words of its own', () => {
+test('has a distinct message for each kind of missing response', () => {
   const kinds = ['unreachable', 'host-key', 'login', 'no-answer', 'dry-run'] as const;
   assert.equal(new Set(kinds.map((kind) => explainError(new ShellError(kind, 'pve2', ['true'], '')).what)).size, kinds.length);
 });
 
-test('a missing file must be a bug where it is our own, and none where a person named it', () => {
+test('treats a missing file as a bug only if the user did not name it', () => {
   const missing = (path: string) => Object.assign(new Error(`ENOENT: no such file or directory, open '${path}'`), { code: 'ENOENT', path });
   assert.deepEqual(
     ['/var/lib/proxroll/runs/x/journal.jsonl', 'twins/one.yaml'].map((path) => explainError(missing(path)).exit),
@@ -154,7 +154,7 @@ test('a missing file must be a bug where it is our own, and none where a person 
   );
 });
 
-test('an error that nobody expected must be called a bug and exit 1, and show its stack only with --debug', () => {
+test('reports an unexpected error as a bug, exits 1, and shows the stack only with --debug', () => {
   const bug = new TypeError('x is undefined', { cause: new Error('the cause') });
   assert.equal(explainError(bug).exit, 1);
   assert.match(
@@ -166,4 +166,4 @@ test('an error that nobody expected must be called a bug and exit 1, and show it
 });
 
 for (const thrown of [undefined, 'text', 42, { code: 'X' }])
-  test(`whatever is thrown must have words: ${JSON.stringify(thrown)}`, () => assert.equal(explainError(thrown).exit, 1));
+  test(`produces a message for any thrown value: ${JSON.stringify(thrown)}`, () => assert.equal(explainError(thrown).exit, 1));

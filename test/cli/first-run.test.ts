@@ -26,7 +26,7 @@ function person(...answers: readonly string[]): InteractiveTerminal & { readonly
   };
 }
 
-test('run must offer to shut guests down that cannot move, write that into the configuration and finish', async () => {
+test('run offers to shut down guests that cannot migrate, saves the choice and finishes', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const checked = await service.calls(['check']);
   assert.equal(checked.exit, 3);
@@ -43,7 +43,7 @@ test('run must offer to shut guests down that cannot move, write that into the c
   assert.match((await service.calls(['status'])).out, /: 3 nodes patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 
-test('run must start nothing and write nothing when the choice is declined, and say the way out', async () => {
+test('run starts and writes nothing when the choice is declined, and explains what to do', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const asked = person('n');
   assert.equal((await service.calls(['run'], asked)).exit, 3);
@@ -54,21 +54,21 @@ test('run must start nothing and write nothing when the choice is declined, and 
   assert.deepEqual([service.config, await service.ends()], [config, undefined]);
 });
 
-test('run must not ask without a terminal', async () => {
+test('run does not prompt without a terminal', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const { exit, out } = await service.calls(['run', '--yes']);
   assert.match(out, /A run cannot start: 1 reason\.[^]*guests\.default: shutdown/);
   assert.deepEqual([exit, service.config], [3, config]);
 });
 
-test('run must not offer what it cannot add at the end of the file', async () => {
+test('run does not offer a setting that it cannot append to the file', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '{ windows: [] }' });
   const asked = person();
   assert.equal((await service.calls(['run'], asked)).exit, 3);
   assert.doesNotMatch(asked.out.written, /\[y\/N\]/);
 });
 
-test('a later run must say how long it takes, from what the first one took', async () => {
+test('estimates the duration of a later run from the first run', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: 'guests.default: shutdown' });
   assert.equal(await service.runs(), 0);
   const { out } = await service.calls(['check']);
@@ -76,7 +76,7 @@ test('a later run must say how long it takes, from what the first one took', asy
   assert.match((await service.calls(['plan', '--reboot-only'])).out, /\nReady: 3 nodes, 3 reboots, about \d+ min\.\n/);
 });
 
-test('on a single node run must offer to shut its guests down, so that it is rebooted too', async () => {
+test('run offers to shut down the guests of a single node so that it can reboot', async () => {
   const service = await SimulatedProgram.make({ world: singleNodeWorld, ownNode: 'pve1', config });
   const asked = person('y', 'y');
   assert.equal((await service.calls(['run'], asked)).exit, 0);
@@ -90,7 +90,7 @@ test('on a single node run must offer to shut its guests down, so that it is reb
   assert.match((await service.calls(['status'])).out, /: 1 node patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 
-test('a single node whose guests must stay up must be patched without its reboot', async () => {
+test('patches a single node without rebooting when its guests have to stay up', async () => {
   const service = await SimulatedProgram.make({ world: singleNodeWorld, ownNode: 'pve1', config });
   assert.equal((await service.calls(['run'], person('n', 'y'))).exit, 0);
   assert.equal(await service.ends(), 0);
@@ -98,14 +98,14 @@ test('a single node whose guests must stay up must be patched without its reboot
   assert.match((await service.calls(['status'])).out, /pve1 {2}done, 11 packages, not rebooted/);
 });
 
-test('on two nodes check must give one reason, with a line that lets a run start', async () => {
+test('check gives one reason on two nodes, with the setting that allows a run', async () => {
   const check = async (config: string) =>
     (await (await SimulatedProgram.make({ world: twoNodeWorld, ownNode: 'pve1', config })).calls(['check'])).out;
   assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n {21}accept_quorum_loss: true\n {11}also: pve2\n/);
   assert.match(await check(`${config}\naccept_quorum_loss: true`), /^Ready: 2 nodes, /);
 });
 
-test('a single node that needs no reboot must not be asked about one', async () => {
+test('does not prompt about rebooting a single node that needs no reboot', async () => {
   const world = { ...singleNodeWorld, nodes: { pve1: { pending: [{ name: 'pve-manager', to: '9.1.2', bytes: 1 }] } } };
   const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config });
   const asked = person('n');

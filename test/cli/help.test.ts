@@ -156,7 +156,7 @@ const helps: readonly [argv: string, text: string][] = [
   ],
 ];
 for (const [argv, text] of helps)
-  test(`proxroll ${argv} must say what each command does`, async () => {
+  test(`proxroll ${argv} describes each command`, async () => {
     const { out, err, exit } = await runFakeCli(argv.split(' '));
     assert.deepEqual({ out: out.replace(/\n+$/, '\n'), err, exit }, { out: lines(text), err: '', exit: 0 });
   });
@@ -176,13 +176,13 @@ for (const command of [
   'config show',
   'config sudoers',
 ])
-  test(`proxroll ${command} --help must answer without a cluster`, async () => {
+  test(`proxroll ${command} --help works without a cluster`, async () => {
     const { out, exit } = await runFakeCli([...command.split(' '), '--help']);
     assert.match(out, new RegExp(`^Usage: proxroll ${command}`));
     assert.equal(exit, 0);
   });
 
-test('the version must be one line', async () => {
+test('prints the version on one line', async () => {
   assert.deepEqual(await runFakeCli(['--version']), { exit: 0, out: '1.2.3\n', err: '', asked: [] });
 });
 
@@ -198,7 +198,7 @@ const wrong: readonly [argv: string, message: RegExp][] = [
   ['-c', /argument missing/],
 ];
 for (const [argv, message] of wrong)
-  test(`a wrong command line must exit 2 and touch nothing: proxroll ${argv}`, async () => {
+  test(`exits 2 and changes nothing for an invalid command line: proxroll ${argv}`, async () => {
     const { err, out, exit, asked } = await runFakeCli(argv === '' ? [] : argv.split(' '));
     assert.match(err, message);
     assert.deepEqual({ out, exit, asked }, { out: '', exit: 2, asked: [] });

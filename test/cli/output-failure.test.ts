@@ -13,13 +13,13 @@ function inShell(line: string): { readonly exit: number | null; readonly out: st
   return { exit: status, out: stdout, err: stderr };
 }
 
-test('an answer that did not fit on the disk must be said and fail', () => {
+test('fails with a message when the output does not fit on the disk', () => {
   const { exit, err } = inShell(`${program} > /dev/full`);
   assert.equal(exit, 2, err);
   assert.match(err, /^proxroll: the output could not be written completely\n {4}seen: ENOSPC[^\n]*\n {4}next: /);
 });
 
-test('a reader that goes away must be no error', () => {
+test('does not fail when the reader closes the pipe', () => {
   const { exit, out, err } = inShell(`${program} | head -1`);
   assert.deepEqual({ exit, err }, { exit: 0, err: '' });
   assert.match(out, /^\w+: .*\n$/);

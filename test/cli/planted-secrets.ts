@@ -57,25 +57,25 @@ export class PlantedSecrets {
 const tails = ['-Zx9kQ', ' two words', '"quoted"', "<&'>", '%20+/=', '$(id)`\\n'] as const;
 
 type Way = 'env' | 'file' | 'credential';
-const ways: readonly Way[] = ['env', 'file', 'credential'];
+const variants: readonly Way[] = ['env', 'file', 'credential'];
 
 /** Returns the text of a configuration whose receivers read every kind of secret from every kind of source. */
 export function buildConfigWithPlantedSecrets(planted: PlantedSecrets): string {
-  const put = (way: Way, name: string, value: string): string => {
-    if (way === 'env') planted.env.set(name.toUpperCase(), value);
-    else planted.files.set(way === 'file' ? `/etc/proxroll/${name}` : `/run/credentials/proxroll.service/${name}`, value);
-    return `{ ${way}: ${way === 'env' ? name.toUpperCase() : way === 'file' ? `/etc/proxroll/${name}` : name} }`;
+  const put = (variant: Way, name: string, value: string): string => {
+    if (variant === 'env') planted.env.set(name.toUpperCase(), value);
+    else planted.files.set(variant === 'file' ? `/etc/proxroll/${name}` : `/run/credentials/proxroll.service/${name}`, value);
+    return `{ ${variant}: ${variant === 'env' ? name.toUpperCase() : variant === 'file' ? `/etc/proxroll/${name}` : name} }`;
   };
-  const receivers = ways.flatMap((way) =>
+  const receivers = variants.flatMap((variant) =>
     tails.flatMap((tail, at) => {
-      const name = `${way.slice(0, 4)}${at}`;
-      const secret = (key: string, inside = tail as string) => planted.secret(`${name}, ${way}, ${key}`, inside);
+      const name = `${variant.slice(0, 4)}${at}`;
+      const secret = (key: string, inside = tail as string) => planted.secret(`${name}, ${variant}, ${key}`, inside);
       return [
-        `  m${name}: { kind: mail, to: [a@b.example], smtp: { host: mail.example, user: me, password: ${put(way, `m_${name}`, secret('password of SMTP'))} } }`,
-        `  d${name}: { kind: discord, url: ${put(way, `d_${name}`, `https://discord.example/api/webhooks/12/${secret('webhook of Discord', '-Zx9kQ')}`)} }`,
-        `  n${name}: { kind: ntfy, server: https://ntfy.example, topic: ${put(way, `t_${name}`, secret('topic', '_Zx9kQ'))}, token: ${put(way, `n_${name}`, secret('token of ntfy'))} }`,
-        `  g${name}: { kind: gotify, server: https://gotify.example, token: ${put(way, `g_${name}`, secret('token of Gotify'))} }`,
-        `  w${name}: { kind: webhook, url: ${put(way, `u_${name}`, `https://hook.example/in/${secret('path of a webhook', '-Zx9kQ')}?key=${secret('query of a webhook', '-Zx9kQ')}`)}, headers: { x-key: ${put(way, `h_${name}`, secret('header of a webhook'))} } }`,
+        `  m${name}: { kind: mail, to: [a@b.example], smtp: { host: mail.example, user: me, password: ${put(variant, `m_${name}`, secret('password of SMTP'))} } }`,
+        `  d${name}: { kind: discord, url: ${put(variant, `d_${name}`, `https://discord.example/api/webhooks/12/${secret('webhook of Discord', '-Zx9kQ')}`)} }`,
+        `  n${name}: { kind: ntfy, server: https://ntfy.example, topic: ${put(variant, `t_${name}`, secret('topic', '_Zx9kQ'))}, token: ${put(variant, `n_${name}`, secret('token of ntfy'))} }`,
+        `  g${name}: { kind: gotify, server: https://gotify.example, token: ${put(variant, `g_${name}`, secret('token of Gotify'))} }`,
+        `  w${name}: { kind: webhook, url: ${put(variant, `u_${name}`, `https://hook.example/in/${secret('path of a webhook', '-Zx9kQ')}?key=${secret('query of a webhook', '-Zx9kQ')}`)}, headers: { x-key: ${put(variant, `h_${name}`, secret('header of a webhook'))} } }`,
       ];
     }),
   );
@@ -84,13 +84,13 @@ export function buildConfigWithPlantedSecrets(planted: PlantedSecrets): string {
     url: https://hook.example/text/${planted.secret('path of a webhook in the config')}
     headers: { authorization: "Bearer ${planted.secret('header in the config')}" }
     template: '{"token": "${planted.secret('template')}", "text": "{{subject}}"}'`;
-  const machines = ways.flatMap((way) => {
-    const key = put(way, `unifi_key_${way}`, planted.secret(`${way}, API key of a controller`));
-    const password = put(way, `unifi_password_${way}`, planted.secret(`${way}, password of a controller`));
-    const device = put(way, `unifi_ssh_${way}`, planted.secret(`${way}, password of its devices`));
+  const machines = variants.flatMap((variant) => {
+    const key = put(variant, `unifi_key_${variant}`, planted.secret(`${variant}, API key of a controller`));
+    const password = put(variant, `unifi_password_${variant}`, planted.secret(`${variant}, password of a controller`));
+    const device = put(variant, `unifi_ssh_${variant}`, planted.secret(`${variant}, password of its devices`));
     return [
-      `  key-${way}: { kind: unifi, host: unifi.example, key: ${key}, ssh: { user: me, password: ${device} } }`,
-      `  login-${way}: { kind: unifi, host: unifi.example, login: { user: me, password: ${password} } }`,
+      `  key-${variant}: { kind: unifi, host: unifi.example, key: ${key}, ssh: { user: me, password: ${device} } }`,
+      `  login-${variant}: { kind: unifi, host: unifi.example, login: { user: me, password: ${password} } }`,
     ];
   });
   return ['receivers:', ...receivers, inText, 'machines:', ...machines, ''].join('\n');
@@ -124,12 +124,12 @@ export function createEchoingServices(): Readonly<Record<string, SimHttpService>
 
 /** This mail server echoes the login, both in plain text and as it was encoded. */
 export const echoingMail: Mailer = {
-  send: (_letter, way) => Promise.reject(new MailError('refused', loginOf(way))),
-  probe: (way) => Promise.reject(new MailError('login', loginOf(way))),
+  send: (_letter, variant) => Promise.reject(new MailError('refused', loginOf(variant))),
+  probe: (variant) => Promise.reject(new MailError('login', loginOf(variant))),
 };
 
-function loginOf(way: Parameters<Mailer['probe']>[0]): string {
-  const { user = '', password = '' } = way.kind === 'smtp' ? (way.login ?? {}) : {};
+function loginOf(variant: Parameters<Mailer['probe']>[0]): string {
+  const { user = '', password = '' } = variant.kind === 'smtp' ? (variant.login ?? {}) : {};
   return `535 not ${password}: AUTH PLAIN ${Buffer.from(`\0${user}\0${password}`).toString('base64')}, ${Buffer.from(password).toString('base64')}`;
 }
 
@@ -169,16 +169,16 @@ export function createLeakingShellHooks(planted: PlantedSecrets): ShellHooks {
 
 function leaky(planted: PlantedSecrets, host: string, argv: readonly string[], answer: CommandResult): Omit<CommandResult, 'tookMs'> {
   const words = argv.join(' ');
-  const said = (what: string) => `${slipsAt(planted, `${what} on ${host}`).join('\n')}\n`;
-  if (words.startsWith('journalctl --dmesg')) return { ...answer, stdout: answer.stdout + said('kernel log') };
-  if (argv.includes('unit-log')) return { ...answer, stdout: said('log of a unit') + answer.stdout };
+  const output = (what: string) => `${slipsAt(planted, `${what} on ${host}`).join('\n')}\n`;
+  if (words.startsWith('journalctl --dmesg')) return { ...answer, stdout: answer.stdout + output('kernel log') };
+  if (argv.includes('unit-log')) return { ...answer, stdout: output('log of a unit') + answer.stdout };
   if (words.startsWith('grep -rsH')) return { ...answer, stdout: withGuestSecrets(planted, answer.stdout) };
   // This makes proxroll fall back to pvesh.
-  if (words === 'cat /var/log/pve/tasks/active') return { ...answer, exitCode: 1, stdout: '', stderr: said('cat') };
+  if (words === 'cat /var/log/pve/tasks/active') return { ...answer, exitCode: 1, stdout: '', stderr: output('cat') };
   if (argv[0] === 'pvesh' || argv[0] === 'ceph')
     return { ...answer, stdout: withPasswords(planted, `${words.slice(0, 40)}`, answer.stdout) };
   // A failed command leaks in its error message, and a successful one in a warning.
-  return argv[0] === 'head' ? answer : { ...answer, stderr: answer.stderr + said(argv[0] ?? '') };
+  return argv[0] === 'head' ? answer : { ...answer, stderr: answer.stderr + output(argv[0] ?? '') };
 }
 
 /** Cloud-init stores passwords in the guest's configuration, and people store them in descriptions. */

@@ -125,7 +125,7 @@ async function aNight(
   return { service, outputs };
 }
 
-test('two hundred secrets, in every place there is for one, must be in nothing that is written, printed or started', async () => {
+test('leaks none of 200 planted secrets to files, output or child processes', async () => {
   const planted = new PlantedSecrets();
   const { service, outputs } = await aNight(planted, everyCommand);
   assert.deepEqual(outputs.leaks(planted), []);
@@ -151,7 +151,7 @@ test('two hundred secrets, in every place there is for one, must be in nothing t
     );
 });
 
-test('a leak that is planted must be seen, wherever it leaks from', async () => {
+test('detects a planted leak from any source', async () => {
   const planted = new PlantedSecrets();
   const { outputs } = await aNight(
     planted,
@@ -172,7 +172,7 @@ test('a leak that is planted must be seen, wherever it leaks from', async () => 
   assert.doesNotMatch(leaks, /kernel log|log of a unit|repository|cipassword/);
 });
 
-test('a command must not find the environment of the service', async () => {
+test('does not pass the service environment to a command', async () => {
   const planted = new PlantedSecrets();
   const names = ['AWS_SECRET_ACCESS_KEY', 'NTFY_TOKEN', 'http_proxy', 'CREDENTIALS_DIRECTORY', 'PASSWORD'];
   const before = names.map((name) => [name, process.env[name]] as const);
@@ -191,7 +191,7 @@ test('a command must not find the environment of the service', async () => {
   }
 });
 
-test('a secret in the wrong place of the config must be refused without being repeated, also where the file is no YAML', async () => {
+test('rejects a misplaced secret in the config without echoing it, even in invalid YAML', async () => {
   const planted = new PlantedSecrets();
   const s = () => planted.secret('config');
   const configs = [
@@ -219,7 +219,7 @@ test('a secret in the wrong place of the config must be refused without being re
   }
 });
 
-test('an error of ssh must be told without what looks like a secret', async () => {
+test('redacts likely secrets from an SSH error', async () => {
   const planted = new PlantedSecrets();
   for (const detail of slipsAt(planted, 'ssh')) {
     const service = await SimulatedProgram.make({

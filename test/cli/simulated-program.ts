@@ -267,7 +267,7 @@ export class SimulatedProgram {
   ): Promise<ExitCode> {
     const { clock } = ports;
     let secretsOut = createRedactor([]);
-    const telling = () => {
+    const reporting = () => {
       const post = { http: ports.http, mail: this.#setting.mail ?? noMail };
       const made = createNotificationReceiverSet(
         { ...this.#read, secrets: this.forgetful ? [] : this.#read.secrets },
@@ -278,7 +278,7 @@ export class SimulatedProgram {
       return made;
     };
     const connect = (globals: GlobalCliOptions, config: Config): CliActions => {
-      const { receivers, logins, redact, deliver, host, problems } = telling();
+      const { receivers, logins, redact, deliver, host, problems } = reporting();
       const log = createLogger({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
       const { shell: local } = ports;
       const site: Runtime = {
@@ -343,7 +343,7 @@ export class SimulatedProgram {
         secretsOut = createRedactor('config' in loaded && !this.forgetful ? findInlineSecrets(loaded.config) : []);
         return Promise.resolve(loaded);
       },
-      loadReceivers: () => Promise.resolve(telling()),
+      loadReceivers: () => Promise.resolve(reporting()),
       page,
       machineKeys: () => Promise.reject(new Error('no keys here')),
       connect: (globals, config) => Promise.resolve(connect(globals, config)),

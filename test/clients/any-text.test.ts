@@ -194,7 +194,7 @@ for (const { path, url, exported } of everyClient) {
     }
     if (typeof value !== 'function' || !kinds.has(name) || noReaders.has(name)) continue;
     const call = calls[name];
-    test(`${name} of ${path} is read odd texts too`, () => assert.ok(call, 'say in the table `calls` how it is called'));
+    test(`${name} of ${path} is also tested with unusual input`, () => assert.ok(call, 'say in the table `calls` how it is called'));
     if (call === undefined) continue;
     const called = (text: string) => (value as (...given: readonly unknown[]) => unknown)(...call(text));
     if (kinds.get(name) === 'text') readers.push({ name, read: (text) => unlessUnclear(() => called(text)), good: words });

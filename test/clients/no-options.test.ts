@@ -229,7 +229,7 @@ for (const { exported } of everyClient) {
   }
 }
 
-test('whatever builds a command out of words is asked here', () => {
+test('covers every function that builds a command from arguments', () => {
   const known = new Set([...Object.keys(built), ...wordless, ...configured, ...makers]);
   assert.deepEqual(
     [...builders].filter((name) => !known.has(name)),
@@ -247,10 +247,10 @@ function isOption(argv: Argv, word: string): boolean {
 }
 
 /** Returns every command that the call produces, or none if it rejects the argument. */
-async function commandsOf(way: (word: string) => Built, word: string): Promise<readonly Argv[]> {
+async function commandsOf(variant: (word: string) => Built, word: string): Promise<readonly Argv[]> {
   asked.length = 0;
   try {
-    const made = await way(word);
+    const made = await variant(word);
     if (Array.isArray(made)) return [made as unknown as Argv];
     if (typeof made !== 'object' || made === null) return [...asked];
     return [('command' in made ? (made.command as ShellCommand) : (made as ShellCommand)).argv];
@@ -260,15 +260,15 @@ async function commandsOf(way: (word: string) => Built, word: string): Promise<r
   }
 }
 
-for (const [name, ways] of Object.entries(built))
-  test(`no word becomes an option of ${name}`, async () => {
-    for (const way of ways) {
-      const usual = await commandsOf(way, 'usual');
+for (const [name, variants] of Object.entries(built))
+  test(`no argument can become an option of ${name}`, async () => {
+    for (const variant of variants) {
+      const usual = await commandsOf(variant, 'usual');
       assert.ok(
         usual.some((argv) => argv.some((one) => one.includes('usual'))),
         'the word is in no command',
       );
       for (const word of ['-oDir::Bin::dpkg=/FILE', '--config=/x', '-x'])
-        for (const argv of await commandsOf(way, word)) assert.ok(!isOption(argv, word), argv.join(' '));
+        for (const argv of await commandsOf(variant, word)) assert.ok(!isOption(argv, word), argv.join(' '));
     }
   });

@@ -113,7 +113,7 @@ for (const recording of readRecordings('pve-9.2-unread')) {
     test(`pve-9.2-unread/${name} is an answer${json ? ' in JSON' : ''}`, () =>
       assert.notEqual(query.parse(toCommandResult(recording), node), undefined));
   else
-    test(`pve-9.2-unread/${name} is a failure that names node and exit code, and says why in the command's own words`, () =>
+    test(`pve-9.2-unread/${name} fails with the node, the exit code and the error of the command`, () =>
       assert.throws(
         () => query.parse(toCommandResult(recording), node),
         ({ message }: Error) =>

@@ -27,7 +27,7 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
   };
 }
 
-/** Not asked on a lone node, or without Ceph: there they fail as the real ones do. */
+/** These queries are skipped on a standalone node or without Ceph, where they fail like the real commands. */
 const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedCorosyncLinkIdsQuery', 'qdeviceQuery'];
 const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdMapQuery', 'cephDaemonsQuery', 'activeCephManagerQuery', 'cephFsQuery'];
 

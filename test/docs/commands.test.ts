@@ -31,7 +31,7 @@ function problemOf(line: string): string | undefined {
   return given > most ? `${line}: too many words` : undefined;
 }
 
-test('every command of proxroll that the docs and the example show must be one that there is', () => {
+test('every proxroll command in the docs and the example exists', () => {
   const pages = [
     'README.md',
     'SECURITY.md',
@@ -51,7 +51,7 @@ test('every command of proxroll that the docs and the example show must be one t
   );
 });
 
-test('a command that there is not must be found', () => {
+test('detects a command that does not exist', () => {
   assert.match(problemOf('proxroll run --nodes pve2') ?? '', /no --nodes/);
   assert.match(problemOf('proxroll chekc') ?? '', /too many/);
 });

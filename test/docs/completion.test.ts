@@ -49,7 +49,7 @@ const moved = (text: string, root: string) =>
   text.replaceAll('/var/lib/proxroll/', `${root}/`).replaceAll('/etc/pve/nodes', `${root}/nodes`);
 
 for (const [line, offered] of cases)
-  test(`bash must complete "${line}"`, () =>
+  test(`bash completes "${line}"`, () =>
     onHost(async (root) => {
       const script = `${moved(renderBashCompletion(), root)}
 read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll; printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -57,11 +57,11 @@ read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll;
       assert.deepEqual(stdout.split('\n').filter(Boolean).sort(), [...offered].sort());
     }));
 
-test('zsh must load its completion and offer commands, options, runs and nodes', { skip: skipUnlessInstalled('zsh') }, () =>
+test('zsh loads the completion and offers commands, options, runs and nodes', { skip: skipUnlessInstalled('zsh') }, () =>
   onHost(async (root) => {
     const { renderZshCompletion: zshCompletion } = await import('../../docs/shell-completion.ts');
     await writeFile(join(root, '_proxroll'), moved(zshCompletion(), root));
-    // What is offered is noted instead of shown.
+    // The suggestions are recorded instead of displayed.
     const script = `
 autoload -U compinit; fpath=('${root}' $fpath); compinit -u -D
 [[ \${_comps[proxroll]} == _proxroll ]] || exit 3
@@ -87,7 +87,7 @@ done`;
   }),
 );
 
-test('the shipped completions must have no error of syntax', { skip: skipUnlessInstalled('zsh') }, async () => {
+test('the shipped completions have no syntax errors', { skip: skipUnlessInstalled('zsh') }, async () => {
   await run('bash', ['-n', join(folder, 'proxroll')]);
   await run('zsh', ['-n', join(folder, '_proxroll')]);
 });

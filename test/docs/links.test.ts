@@ -19,7 +19,7 @@ const pages = [
   ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
 ];
 
-/** As GitHub makes them. */
+/** This follows the rules that GitHub uses for heading anchors. */
 function anchors(page: string): readonly string[] {
   return [...readFileSync(page, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading
@@ -30,7 +30,7 @@ function anchors(page: string): readonly string[] {
 }
 
 for (const page of pages)
-  test(`${page} must link only to pages and sections, and name only files, that there are`, () => {
+  test(`${page} refers only to existing pages, sections and files`, () => {
     const text = readFileSync(join(root, page), 'utf8');
     const dead = [...text.matchAll(/\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].flatMap(([link, path = '', section]) => {
       const target = path === '' ? join(root, page) : join(root, dirname(page), path);

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 
-test('every word of the log that the docs explain must be one that runs say', () => {
+test('every log term that the docs explain occurs in a run', () => {
   const scenarios = new URL('../scenarios/', import.meta.url);
-  const said = readdirSync(scenarios)
+  const output = readdirSync(scenarios)
     .map((name) => readFileSync(new URL(`${name}/expected.log`, scenarios), 'utf8'))
     .join('');
   // Golden logs show step ids. The wording that the service logs for steps is pinned by that test.
@@ -14,7 +14,7 @@ test('every word of the log that the docs explain must be one that runs say', ()
   const explained = [...words.matchAll(/\*([^*]+)\*/g)].map(([, word = '']) => word.replace(/ \.\.\..*$/, ''));
   assert.ok(explained.length >= 6, words);
   assert.deepEqual(
-    explained.filter((word) => !said.includes(word) && !stepLines.includes(word)),
+    explained.filter((word) => !output.includes(word) && !stepLines.includes(word)),
     [],
   );
 });

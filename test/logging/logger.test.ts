@@ -25,7 +25,7 @@ test('each level carries the priority that journalctl selects by', () => {
   assert.deepEqual(lines, ['<2>f\n', '<3>e\n', '<4>w\n', '<6>i\n', '<7>d\n']);
 });
 
-test('a line is the message and its few fields, those of child loggers first', () => {
+test('formats a line as the message and its fields, with child logger fields first', () => {
   const { log: one, lines } = log();
   one
     .child({ run: 'r1' })
@@ -33,7 +33,7 @@ test('a line is the message and its few fields, those of child loggers first', (
   assert.deepEqual(lines, ['<6>guest 101 has moved (run=r1 host=pve2 tookMs=12 text="two words" list=["a",1])\n']);
 });
 
-test('an error is named by its message, with those of its causes, and without a stack', () => {
+test('logs the message of an error and its causes, without a stack', () => {
   const { log: one, lines } = log();
   one.error({ err: new Error('pve2 does not answer', { cause: new Error('ECONNRESET') }) }, 'the run has ended');
   assert.deepEqual(lines, ['<3>the run has ended: pve2 does not answer: ECONNRESET\n']);
@@ -66,7 +66,7 @@ test('only debug shows every command, with duration and exit code', () => {
   ]);
 });
 
-test('a secret appears in no line, however it got there', () => {
+test('redacts a secret from every line, whatever its source', () => {
   const secrets = ['p"w\\d', "it's", 'a b&c', 'two\nlines', 'x', ''];
   const { log: one, lines } = log({ redact: createRedactor(secrets.slice(0, 4).concat('')) });
   one.info(
@@ -92,7 +92,7 @@ test('does not treat percent signs in a message as placeholders', () => {
   assert.deepEqual(lines, ['<4>100%% of %s\n']);
 });
 
-test('a secret that is part of another does not lay the rest open', () => {
+test('fully redacts a secret that contains another secret', () => {
   assert.equal(createRedactor(['abc', 'abcdef'])('abcdef abc'), '[secret] [secret]');
 });
 

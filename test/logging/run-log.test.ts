@@ -8,7 +8,7 @@ type Case<T extends RunEvent['type']> = readonly [event: Extract<RunEvent, { typ
 
 const moved = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (db)', home: 'pve2', to: 'pve3' } as const;
 
-// One entry for each type, so that a new event does not compile before somebody has decided what it says.
+// There is one entry per type, so a new event does not compile until its log text has been decided.
 const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   'run.began': [
     [
@@ -190,7 +190,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     ],
   ],
   'run.finished': [
-    // Something is on loan still in this state.
+    // A temporary change is still active in this state.
     [
       { type: 'run.finished', patched: ['pve2', 'pve1'], left: [] },
       'warning',
@@ -219,7 +219,7 @@ const state = toRunState([
 ]);
 for (const [type, rows] of Object.entries(cases))
   for (const [event, level, text] of rows)
-    test(`${type} must read: ${text}`, () => assert.deepEqual(formatRunEvent(event, state), { level, text }));
+    test(`formats ${type} as: ${text}`, () => assert.deepEqual(formatRunEvent(event, state), { level, text }));
 
 const down = { vmid: 300, title: 'vm 300', on: 'pve3', planned: 'pve2', why: 'it does not run there; see: ha-manager status' };
 const ends: readonly (readonly [level: RunLogLevel, what: string, event: Extract<RunEvent, { type: 'run.finished' }>])[] = [
@@ -227,11 +227,11 @@ const ends: readonly (readonly [level: RunLogLevel, what: string, event: Extract
   ['warning', 'a guest is down', { type: 'run.finished', patched: [], left: [], after: { elsewhere: [down], oldQemu: [] } }],
 ];
 for (const [level, what, event] of ends)
-  test(`the end of a run where ${what} must be of level ${level}`, () => {
+  test(`logs the end of a run where ${what} at level ${level}`, () => {
     assert.equal(formatRunEvent(event, toRunState(untilReboot.slice(0, 1))).level, level);
   });
 
-test('what came from outside must not break the line or move the cursor', () => {
+test('keeps external text from breaking the line or moving the cursor', () => {
   const { text } = formatRunEvent({ type: 'warned', subject: 'pve2', what: 'hold: \u001b[2Jgone\r\n<3>forged', next: '' }, state);
   assert.equal(text, 'pve2: hold:  [2Jgone <3>forged');
 });
@@ -242,10 +242,10 @@ const priorities: readonly [RunLogLevel, string][] = [
   ['info', '<6>text'],
 ];
 for (const [level, line] of priorities)
-  test(`a line of level ${level} must carry the priority that systemd reads`, () =>
+  test(`prefixes a line of level ${level} with its systemd priority`, () =>
     assert.equal(addJournaldPriority({ level, text: 'text' }), line));
 
-test('the first lines of a run must name its settings, and say so again when they have changed', () => {
+test('logs the settings at the start of a run and again when they change', () => {
   const state = toRunState([began]);
   const resumed = { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' } as const;
   const below = (event: Parameters<typeof formatRunLogLines>[0]) =>

@@ -32,7 +32,7 @@ const seen = clusterState({
   ],
 });
 
-test('a finished run must be told with its result, what it moved and whom it interrupted', async () => {
+test('exports the result, migrations and interrupted guests of a finished run', async () => {
   const lines = await linesOf(
     buildMetrics(addRunToMetricsHistory(empty, toRunState(untilFinished)), {
       version: '1',
@@ -54,7 +54,7 @@ test('a finished run must be told with its result, what it moved and whom it int
     assert.ok(lines.includes(line), `${line}\n${lines.join('\n')}`);
 });
 
-test('a run that waits must be told with since when and what is on loan, and be no success', async () => {
+test('exports the start of a pause and its temporary changes, and does not count it as a success', async () => {
   const lines = await linesOf(
     buildMetrics(addRunToMetricsHistory(empty, toRunState(untilPaused)), {
       version: '1',
@@ -69,7 +69,7 @@ test('a run that waits must be told with since when and what is on loan, and be 
   assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
 });
 
-test('a run in which a machine failed must be neither finished nor a success', async () => {
+test('does not count a run with a failed machine as finished or successful', async () => {
   const failed: TimedEvent = [
     402,
     { type: 'node.done', node: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
@@ -81,7 +81,7 @@ test('a run in which a machine failed must be neither finished nor a success', a
   assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
 });
 
-test('a run that had to skip a node must be no success', () => {
+test('does not count a run that skipped a node as successful', () => {
   const skipped: TimedEvent = [
     402,
     { type: 'node.done', node: 'pve3', packages: 0, rebooted: false, givenUp: true, left: ['vm 101 stays'] },
@@ -105,18 +105,18 @@ const unplanned: readonly [which: string, config: object, isScheduled: boolean, 
   ['where no timer starts runs', {}, false, ['pve1', 'pve2']],
 ];
 for (const [which, config, isScheduled, left] of unplanned)
-  test(`a reboot that is due and that no run will do must be told: ${which}`, async () => {
+  test(`exports a required reboot that no run will perform: ${which}`, async () => {
     const coming = forecastNextRun(
       { stages: patchRunStages, config: configSchema.parse({ guests: { default: 'shutdown' }, ...config }) },
       due,
       isScheduled,
     );
     const lines = await linesOf(buildMetrics(empty, { version: '1', snapshot: due, isExecuting: false, nextRun: coming }));
-    const told = lines.flatMap((line) => /^proxroll_reboot_unplanned\{stage="pve",machine="(\w+)",.*\} 1$/.exec(line)?.[1] ?? []);
-    assert.deepEqual(told, left);
+    const reported = lines.flatMap((line) => /^proxroll_reboot_unplanned\{stage="pve",machine="(\w+)",.*\} 1$/.exec(line)?.[1] ?? []);
+    assert.deepEqual(reported, left);
   });
 
-test('the restart of another machine must be told likewise: skipped, or without a timer', async () => {
+test('exports a required reboot of another machine that is skipped or has no timer', async () => {
   const machines = [
     { machine: 'ct 110 (dns1)', stage: 'guests', restartDue: true, restartLeft: true, packages: 0 },
     { machine: 'ct 111 (shop)', stage: 'guests', restartDue: true, restartLeft: false, packages: 0 },
@@ -143,7 +143,7 @@ for (const [carried, failedRun, result] of carriers)
     );
   });
 
-test('what each node waits for must be told, and nothing of a node that does not answer', async () => {
+test('exports the pending updates of each node, and none for an unreachable node', async () => {
   const lines = await linesOf(
     buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', snapshot: seen, isExecuting: false }),
   );
@@ -163,7 +163,7 @@ test('what each node waits for must be told, and nothing of a node that does not
   assert.deepEqual(of('pve3'), ['proxroll_node_answers{} 0']);
 });
 
-test('since when something has been so must last over looks, over silence, and end with it', () => {
+test('keeps the start time of a condition across checks and outages until the condition ends', () => {
   const due = addClusterStateToMetricsHistory(empty, seen);
   const silent = clusterState({
     takenAtMs: at(600),
@@ -175,7 +175,7 @@ test('since when something has been so must last over looks, over silence, and e
   assert.equal(addClusterStateToMetricsHistory(again, well).nodes['pve1']?.rebootDueSinceMs, undefined);
 });
 
-test('exposure must run from the publication of the oldest fix until the node ran with it, and wait for a reboot that was left', () => {
+test('measures exposure from the oldest published fix until the node runs it, including a deferred reboot', () => {
   const published = recordSecurityFixPublicationTime(recordSecurityFixPublicationTime(empty, 'pve2', at(-3600)), 'pve1', at(-3600));
   const after = addRunToMetricsHistory(published, toRunState(untilFinished));
   assert.equal(after.nodes['pve2']?.exposureMs, 4_000_000);
@@ -184,19 +184,19 @@ test('exposure must run from the publication of the oldest fix until the node ra
   assert.deepEqual(addRunToMetricsHistory(after, toRunState(untilFinished)), after);
 });
 
-test('an older run that is read again must not undo a newer one', () => {
+test('does not overwrite a newer run when an older one is read again', () => {
   const newer: MetricsHistory = { lastSuccessMs: at(9999), nodes: { pve2: { patchedAtMs: at(9999), exposureMs: 5 } } };
   const { lastSuccessMs, nodes } = addRunToMetricsHistory(newer, toRunState(untilFinished));
   assert.deepEqual([lastSuccessMs, nodes['pve2']], [at(9999), { patchedAtMs: at(9999), exposureMs: 5 }]);
 });
 
-test('a site without any run must be told too', async () => {
+test('exports metrics for a site without any runs', async () => {
   const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: seen, isExecuting: false }));
   assert.match(text, /^proxroll_run_in_progress\{.*\} 0$/m);
   assert.doesNotMatch(text, /proxroll_last_run|NaN|undefined/);
 });
 
-test('names of nodes and clusters must be escaped', async () => {
+test('escapes node and cluster names', async () => {
   const odd = { ...seen, membership: { kind: 'cluster', name: 'a"b\\c', quorum: unknownValue('') } } as const;
   assert.match(
     await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: odd, isExecuting: false })),
@@ -204,7 +204,7 @@ test('names of nodes and clusters must be escaped', async () => {
   );
 });
 
-test('promtool must have nothing against the figures', { skip: missing('promtool') }, async () => {
+test('promtool accepts the metrics', { skip: missing('promtool') }, async () => {
   const remembered = addRunToMetricsHistory(
     addClusterStateToMetricsHistory(recordSecurityFixPublicationTime({ ...empty, refusedAtMs: at(1) }, 'pve2', at(-9)), seen),
     toRunState(untilPaused),

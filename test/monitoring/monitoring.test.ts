@@ -1,4 +1,4 @@
-/** What is shipped for Prometheus and Grafana, held against the real programs. */
+/** Tests the shipped Prometheus and Grafana files against the real programs. */
 import assert from 'node:assert/strict';
 import {
   chmodSync,
@@ -61,7 +61,7 @@ const figures: ClusterMetrics = {
   ],
 };
 
-test('the textfile must be replaced at once, be readable, and leave nothing beside it', async () => {
+test('replaces the textfile atomically, keeps it readable and leaves no other file', async () => {
   const here = join(folder, 'textfile');
   mkdirSync(here);
   const before = process.umask(0o077);
@@ -76,18 +76,18 @@ test('the textfile must be replaced at once, be readable, and leave nothing besi
   assert.equal(readFileSync(join(here, 'proxroll.prom'), 'utf8'), 'a 2\n');
 });
 
-test('where there is no folder nothing must be written, and nothing be wrong', async () => {
+test('writes nothing and does not fail when the folder is missing', async () => {
   assert.equal(await writeMetricsTextfile(join(folder, 'absent'), 'a 1\n'), undefined);
 });
 
-test('a textfile that cannot be written must leave what was there, nothing else, and say why', async () => {
+test('keeps the old textfile, leaves no other file and reports the error when writing fails', async () => {
   const here = join(folder, 'taken');
   mkdirSync(join(here, 'proxroll.prom/old'), { recursive: true });
   await assert.rejects(writeMetricsTextfile(here, 'new 1\n'), { code: 'EISDIR' });
   assert.deepEqual(readdirSync(here, { recursive: true }), ['proxroll.prom', 'proxroll.prom/old']);
 });
 
-test('links in the folder, which belongs to another user, must not lead to another file', async () => {
+test('does not follow symlinks in the folder, which another user owns', async () => {
   const here = join(folder, 'linked');
   mkdirSync(here);
   const other = join(folder, 'other');
@@ -98,22 +98,22 @@ test('links in the folder, which belongs to another user, must not lead to anoth
   assert.ok(lstatSync(file ?? '').isFile());
 });
 
-test('scrapes must be answered at /metrics and nowhere else, several at a time by one look', async () => {
-  let looks = 0;
+test('serves only /metrics, and answers concurrent scrapes from one cluster read', async () => {
+  let readCount = 0;
   const server = await serveMetrics('127.0.0.1:0', async () => {
-    looks++;
+    readCount++;
     await new Promise((resolve) => setTimeout(resolve, 50));
     return 'proxroll_info 1\n';
   });
   const url = `http://${server.address}`;
   assert.deepEqual(await Promise.all([got(`${url}/metrics`), got(`${url}/metrics?x=1`)]), ['proxroll_info 1\n', 'proxroll_info 1\n']);
-  assert.equal(looks, 1);
+  assert.equal(readCount, 1);
   assert.equal((await fetch(`${url}/`)).status, 404);
   assert.equal((await fetch(`${url}/metrics`, { method: 'POST' })).status, 404);
   await server.close();
 });
 
-test('a look that fails must be an error of that scrape and not the end of the server', async () => {
+test('fails only the current scrape when reading the cluster fails', async () => {
   let fails = true;
   const server = await serveMetrics('[::1]:0', () => (fails ? Promise.reject(new Error('no quorum')) : Promise.resolve('a 1\n')));
   const answer = await fetch(`http://${server.address}/metrics`);
@@ -123,12 +123,12 @@ test('a look that fails must be an error of that scrape and not the end of the s
   await server.close();
 });
 
-test('the alert rules must be valid, without anything that promtool would frown at', { skip: missing('promtool') }, () => {
+test('promtool accepts the alert rules without warnings', { skip: missing('promtool') }, () => {
   const { exit, out } = ran('promtool', ['check', 'rules', '--lint=all', '--lint-fatal', shipped('prometheus/proxroll.rules.yml')]);
   assert.equal(exit, 0, out);
 });
 
-test('every alert must fire when it should and only then', { skip: missing('promtool') }, () => {
+test('every alert fires exactly when it should', { skip: missing('promtool') }, () => {
   const { exit, out } = ran('promtool', ['test', 'rules', fileURLToPath(new URL('proxroll.rules.test.yml', import.meta.url))]);
   assert.equal(exit, 0, out);
   const rules = readFileSync(shipped('prometheus/proxroll.rules.yml'), 'utf8');
@@ -137,7 +137,7 @@ test('every alert must fire when it should and only then', { skip: missing('prom
     assert.match(cases, new RegExp(`alertname: ${alert}\\n[^]*?exp_alerts`), alert);
 });
 
-/** Every kind there is; the compiler says when one is missing here. */
+/** The compiler reports an error if a kind is missing here. */
 const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   'ha-maintenance': true,
   noout: true,
@@ -153,7 +153,7 @@ const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   closed: true,
 };
 
-test('a loan of any kind must be told by an alert when it is the only one', { skip: missing('promtool') }, async () => {
+test('raises an alert for a single temporary change of any kind', { skip: missing('promtool') }, async () => {
   for (const kind of Object.keys(kinds) as readonly TemporaryChange['kind'][]) {
     const lastRun = {
       beganAtMs: 0,
@@ -199,7 +199,7 @@ test('a loan of any kind must be told by an alert when it is the only one', { sk
   }
 });
 
-test('the runbook of every alert must be a part of the page that is there', () => {
+test('every alert links to an existing runbook section', () => {
   const rules = readFileSync(shipped('prometheus/proxroll.rules.yml'), 'utf8');
   const page = readFileSync(shipped('problems.html'), 'utf8');
   assert.match(readFileSync(shipped('../debian/rules'), 'utf8'), /share\/problems\.html \S+\/usr\/share\/pve-docs\/proxroll\.html$/m);
@@ -213,7 +213,7 @@ function namesIn(text: string): readonly string[] {
   return [...new Set(text.match(/\bproxroll_\w+/g) ?? [])];
 }
 
-test('alerts and dashboard must only speak of figures that there are, and the documentation of all', async () => {
+test('alerts and the dashboard use only existing metrics, and the docs cover all metrics', async () => {
   const text = await formatPrometheusMetrics(figures);
   const there = [...text.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name ?? '');
   const dashboard = readFileSync(shipped('grafana/proxroll.json'), 'utf8');
@@ -241,7 +241,7 @@ interface Panel {
   readonly targets: readonly { readonly refId: string; readonly expr: string; readonly datasource: { readonly uid: string } }[];
 }
 
-test('the dashboard must load as it is: no input to fill in, every panel in its place', () => {
+test('the dashboard loads without inputs and with every panel in place', () => {
   const text = readFileSync(shipped('grafana/proxroll.json'), 'utf8');
   const dashboard = JSON.parse(text) as {
     id: unknown;
@@ -281,7 +281,7 @@ test('the dashboard must load as it is: no input to fill in, every panel in its 
 });
 
 describe('a real node exporter and a real Prometheus', { skip: missing('prometheus', 'prometheus-node-exporter') }, () => {
-  test('every figure must be scraped, the rules be loaded and fire, and every query of the dashboard be answered', async () => {
+  test('scrapes every metric, loads and fires the rules, and answers every dashboard query', async () => {
     const textfiles = join(folder, 'collector');
     mkdirSync(textfiles);
     chmodSync(folder, 0o755);
@@ -312,7 +312,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
       configFile,
       JSON.stringify({
         global: { scrape_interval: '1s', evaluation_interval: '1s' },
-        // So that a test need not wait: otherwise as shipped.
+        // Only the delays differ from the shipped configuration, so that the test does not have to wait.
         rule_files: [join(folder, 'rules.yml')],
         scrape_configs: [{ job_name: 'node', static_configs: [{ targets: [`127.0.0.1:${exporterPort}`] }] }],
       }),

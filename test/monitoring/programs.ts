@@ -28,11 +28,11 @@ export interface Daemon {
   stop(): Promise<void>;
 }
 
-/** Starts a program in the foreground, and waits until `ready` resolves without an error. @throws with what it said, when it does not get there */
+/** Starts a program in the foreground and waits until `ready` resolves. If it never does, the error includes the program's output. */
 export async function started(program: string, args: readonly string[], ready: () => Promise<unknown>): Promise<Daemon> {
-  let said = '';
+  let output = '';
   const child: ChildProcess = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk: Buffer) => (said += chunk.toString()));
+  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   const stop = async (): Promise<void> => {
     child.kill();
@@ -43,13 +43,13 @@ export async function started(program: string, args: readonly string[], ready: (
       await ready();
       return { stop };
     } catch {
-      // Not yet.
+      // The program is not ready yet.
       if (child.exitCode !== null) break;
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }
   await stop();
-  throw new Error(`${program} did not get ready: ${said.slice(-2000)}`);
+  throw new Error(`${program} did not get ready: ${output.slice(-2000)}`);
 }
 
 export async function got(url: string): Promise<string> {

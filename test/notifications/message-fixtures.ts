@@ -5,8 +5,8 @@ import { replayJournalEntries } from '../../src/engine/journal/run-state-reducer
 import { toJournalEntries, type TimedEvent } from '../report/run-fixtures.ts';
 
 /** Every message of a run, in its order. */
-export function buildMessages(told: readonly TimedEvent[]): readonly NotificationMessage[] {
-  const entries = toJournalEntries(told);
+export function buildMessages(reported: readonly TimedEvent[]): readonly NotificationMessage[] {
+  const entries = toJournalEntries(reported);
   return entries.flatMap((entry, index) => {
     const state = replayJournalEntries(entries.slice(0, index + 1));
     return state === undefined ? [] : (buildJournalEventNotification(entry, state) ?? []);

@@ -50,7 +50,7 @@ function scene(receivers: readonly NotificationReceiver[] = [phone, channel]) {
   const tells = createNotifier({
     receivers,
     clock,
-    deliver: (receiver, said) => deliverNotification(receiver, said, { http, mail: noMail }),
+    deliver: (receiver, output) => deliverNotification(receiver, output, { http, mail: noMail }),
     onUndelivered: (one) => lost.push(one),
   });
   const sentTo = (origin: string): readonly number[] =>
@@ -58,7 +58,7 @@ function scene(receivers: readonly NotificationReceiver[] = [phone, channel]) {
   return { clock, http, ntfy, discord, lost, tells, sentTo };
 }
 
-test('every receiver must be told, and nobody is waited for', async () => {
+test('notifies every receiver without blocking', async () => {
   const { clock, tells, ntfy, discord, lost } = scene();
   tells.notify(message());
   assert.equal(clock.elapsed(), 0);
@@ -79,7 +79,7 @@ const passing: readonly [what: string, faults: readonly HttpFault[], attemptsAtS
   ['asks for patience beyond all measure', [{ answers: { status: 429, headers: {}, body: '{"retry_after": 86400}' } }], [0, 300]],
 ];
 for (const [what, faults, attemptsAtS] of passing)
-  test(`a receiver that ${what} must be tried again, and another is told meanwhile`, async () => {
+  test(`retries a receiver that ${what}, and notifies another meanwhile`, async () => {
     const { clock, http, tells, discord, ntfy, lost, sentTo } = scene();
     http.fault('https://discord.example', ...faults);
     tells.notify(message());
@@ -89,7 +89,7 @@ for (const [what, faults, attemptsAtS] of passing)
     assert.deepEqual([discord.kept.length, ntfy.kept.length, lost.length], [1, 1, 0]);
   });
 
-test('a receiver that refuses must not be asked the same again, and is said to be lost', async () => {
+test('does not retry a rejected message, and reports it as lost', async () => {
   const { clock, http, tells, lost, sentTo } = scene([channel]);
   http.fault('https://discord.example', { answers: { status: 404, headers: {}, body: '{"message": "Unknown Webhook", "code": 10015}' } });
   tells.notify(message());
@@ -101,7 +101,7 @@ test('a receiver that refuses must not be asked the same again, and is said to b
   );
 });
 
-test('a receiver that stays away must be given up after four attempts, with the last reason', async () => {
+test('gives up on an unavailable receiver after four attempts and reports the last error', async () => {
   const { clock, http, tells, lost, sentTo } = scene([phone]);
   http.fault('https://ntfy.example', ...Array<HttpFault>(9).fill({ fails: 'unreachable' }));
   tells.notify(message());
@@ -113,7 +113,7 @@ test('a receiver that stays away must be given up after four attempts, with the 
   );
 });
 
-test('the end of a run must wait for messages only so long, and say each that was not told', async () => {
+test('waits a limited time for messages at the end of a run, and reports each undelivered one', async () => {
   const { clock, http, tells, lost } = scene([phone]);
   http.fault('https://ntfy.example', ...Array<HttpFault>(9).fill({ fails: 'unreachable' }));
   tells.notify(message({ outcome: 'first' }));
@@ -126,7 +126,7 @@ test('the end of a run must wait for messages only so long, and say each that wa
   );
 });
 
-test('messages to one receiver must arrive in their order', async () => {
+test('delivers messages to a receiver in order', async () => {
   const { clock, http, tells, ntfy } = scene([phone]);
   http.fault('https://ntfy.example', { fails: 'unreachable' });
   for (const outcome of ['one', 'two', 'three']) tells.notify(message({ outcome }));
@@ -137,7 +137,7 @@ test('messages to one receiver must arrive in their order', async () => {
   );
 });
 
-test('a burst that meets the rate limit must arrive as a whole', async () => {
+test('delivers a whole burst despite the rate limit', async () => {
   const { clock, tells, discord, lost, sentTo } = scene([channel]);
   for (let index = 0; index < 12; index++) tells.notify(message({ outcome: `message ${index}` }));
   await clock.drive(tells.close(600_000));
@@ -146,9 +146,9 @@ test('a burst that meets the rate limit must arrive as a whole', async () => {
   assert.ok(sentTo('https://discord.example').length > 12);
 });
 
-test('a receiver must get what it asked for by severity and by kind', async () => {
-  const picky: NotificationReceiver = { ...phone, name: 'picky', severity: 'warning', about: ['paused', 'reboot'] };
-  const { clock, tells, ntfy } = scene([picky]);
+test('filters messages for a receiver by severity and kind', async () => {
+  const strict: NotificationReceiver = { ...phone, name: 'picky', severity: 'warning', about: ['paused', 'reboot'] };
+  const { clock, tells, ntfy } = scene([strict]);
   tells.notify(message({ kind: 'finished', severity: 'error', outcome: 'of another kind' }));
   tells.notify(message({ kind: 'reboot', severity: 'info', outcome: 'not severe enough' }));
   tells.notify(message({ kind: 'paused', severity: 'warning', outcome: 'wanted' }));
@@ -160,24 +160,24 @@ test('a receiver must get what it asked for by severity and by kind', async () =
   );
 });
 
-test('a defect in sending must be told and not thrown', async () => {
+test('reports a bug in delivery instead of throwing', async () => {
   const clock = new VirtualClock();
   const lost: UndeliveredNotification[] = [];
-  const tells = createNotifier({
+  const customNotifier = createNotifier({
     receivers: [phone],
     clock,
     deliver: () => Promise.reject(new Error('a defect')),
     onUndelivered: (one) => lost.push(one),
   });
-  tells.notify(message());
-  await clock.drive(tells.close(1000));
+  customNotifier.notify(message());
+  await clock.drive(customNotifier.close(1000));
   assert.deepEqual(
     lost.map(({ why }) => why),
     ['the notification could not be sent: a defect'],
   );
 });
 
-test('a receiver that is away for a whole run must not fill the memory', async () => {
+test('bounds the queue of a receiver that is unavailable for a whole run', async () => {
   const { clock, tells, lost } = scene([{ ...phone, server: 'https://nowhere.example' }]);
   for (let index = 0; index < 80; index++) tells.notify(message({ outcome: `message ${index}` }));
   assert.equal(lost.length, 29);

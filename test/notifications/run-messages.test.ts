@@ -11,19 +11,19 @@ import { createSimDiscord, createSimNtfy } from '../../sim/services/notification
 import { buildMessages } from './message-fixtures.ts';
 import { at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
 
-function heard(told: readonly TimedEvent[]): readonly string[] {
-  return buildMessages(told).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);
+function received(reported: readonly TimedEvent[]): readonly string[] {
+  return buildMessages(reported).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);
 }
 
-test('a run must be told at its start, before each reboot and at its end, and nothing between', () => {
-  assert.deepEqual(heard(untilFinished), [
+test('notifies only at the start, before each reboot and at the end of a run', () => {
+  assert.deepEqual(received(untilFinished), [
     'info started | started: 2 nodes (homelab)',
     'info reboot | pve2 is about to reboot (homelab)',
     'warning finished | 2 nodes patched, 1 warning (homelab)',
   ]);
 });
 
-test('without any configuration root must be told of each reboot and of the end, first of what failed, and not of the start', () => {
+test('by default notifies root of each reboot and the end, failures first, but not of the start', () => {
   const receivers = Object.values(configSchema.parse({}).receivers);
   const left = ['apt-get dist-upgrade failed'];
   const failed: TimedEvent = [
@@ -31,23 +31,23 @@ test('without any configuration root must be told of each reboot and of the end,
     { type: 'node.done', node: 'ct 111 (shop)', stage: 'guests', packages: 0, rebooted: false, failed: true, left },
   ];
   const machines = [{ stage: 'guests', node: 'ct 111 (shop)', steps: [], gets: ['3 packages'] }];
-  const told = [...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)].map(([seconds, event]): TimedEvent => [
+  const reported = [...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)].map(([seconds, event]): TimedEvent => [
     seconds,
     event.type === 'plan.made' ? { ...event, plan: { ...event.plan, machines } } : event,
   ]);
-  const mails = buildMessages(told).filter((message) => receivers.some((receiver) => receiverAcceptsMessage(receiver, message)));
+  const mails = buildMessages(reported).filter((message) => receivers.some((receiver) => receiverAcceptsMessage(receiver, message)));
   assert.deepEqual(mails.map(formatNotificationSubject), [
     'pve2 is about to reboot (homelab)',
     'ct 111 (shop) failed, 2 nodes patched, 1 warning (homelab)',
   ]);
 });
 
-test('the end must name the machines that were skipped in its subject', () => {
-  const told = untilFinished.map(([seconds, event]): TimedEvent => {
+test('names skipped machines in the subject of the final message', () => {
+  const reported = untilFinished.map(([seconds, event]): TimedEvent => {
     if (event.type !== 'plan.made') return [seconds, event];
     return [seconds, { ...event, plan: { ...event.plan, left: [{ subject: 'nas', why: 'cannot connect: no route to host' }] } }];
   });
-  assert.equal(heard(told).at(-1), 'warning finished | 2 nodes patched, nas skipped, 1 warning (homelab)');
+  assert.equal(received(reported).at(-1), 'warning finished | 2 nodes patched, nas skipped, 1 warning (homelab)');
 });
 
 const condition = {
@@ -85,7 +85,7 @@ const beforeReboot = (guests = 0): readonly TimedEvent[] =>
     return [...away, stopped, [seconds, { ...event, remembered: condition }]];
   });
 
-test('the message before a reboot must say what a person wants to know while the node still answers', () => {
+test('includes the essential details in the message before a reboot', () => {
   const reboot = buildMessages(beforeReboot()).at(-1);
   assert.deepEqual(
     reboot?.facts.map(({ name, value }) => `${name}: ${value}`),
@@ -103,7 +103,7 @@ test('the message before a reboot must say what a person wants to know while the
   );
 });
 
-test('it must go out with what is known where the journal is one of an early release', () => {
+test('sends the available details for a journal from an early release', () => {
   const reboot = buildMessages(untilReboot).at(-1);
   assert.equal(reboot?.kind, 'reboot');
   assert.deepEqual(
@@ -112,7 +112,7 @@ test('it must go out with what is known where the journal is one of an early rel
   );
 });
 
-test('with hundreds of guests it must fit on a phone and into a channel, whole, and the mail must name each', () => {
+test('fits hundreds of guests into phone and chat messages, and names each in the mail', () => {
   const reboot = buildMessages(beforeReboot(300)).at(-1);
   assert.ok(reboot !== undefined);
   const base = { name: 'x', severity: 'info', about: [] } as const;
@@ -133,7 +133,7 @@ test('with hundreds of guests it must fit on a phone and into a channel, whole, 
   for (const letter of [text, html]) assert.ok(letter.includes('vm 1299 (a-guest-with-a-long-name-299) is away from pve2, on pve3'));
 });
 
-test('a reboot that was held back must be told again when it comes after all', () => {
+test('notifies again when a postponed reboot goes ahead', () => {
   const held: TimedEvent = [201, { type: 'run.paused', code: 'check.blocked', step: 'pve/pve2/reboot', what: 'held', seen: '', next: '' }];
   const late: TimedEvent = [
     201,
@@ -150,7 +150,7 @@ test('a reboot that was held back must be told again when it comes after all', (
   );
 });
 
-test('a pause must say where, what was seen, what is next and what is on loan', () => {
+test('includes the location, evidence, next step and temporary changes in a pause message', () => {
   const paused = buildMessages(untilPaused).at(-1);
   assert.ok(paused !== undefined);
   assert.equal(paused.severity, 'error');
@@ -171,7 +171,7 @@ run 20261122-0400-3fa9`,
   );
 });
 
-test('the end must say what each machine got, what was left and what was noticed', () => {
+test('lists the updates of each machine, remaining work and findings in the final message', () => {
   const finished = buildMessages(untilFinished).at(-1);
   assert.deepEqual(
     finished?.facts.map(({ name, value }) => `${name}: ${value}`),
@@ -184,7 +184,7 @@ test('the end must say what each machine got, what was left and what was noticed
   );
 });
 
-test('the start must say which packages and which reboots are foreseen, and what is left out', () => {
+test('lists the planned packages, reboots and exclusions in the start message', () => {
   const [started] = buildMessages(untilFinished);
   assert.deepEqual(started?.facts[0], {
     name: 'pve2',
@@ -193,23 +193,23 @@ test('the start must say which packages and which reboots are foreseen, and what
   assert.deepEqual(started?.facts.at(-1), { name: 'not planned: pve3', value: 'nothing pending, no reboot due' });
 });
 
-test('a pause that a person asked for must not ring anybody out of bed', () => {
+test('sends no urgent alert for a requested pause', () => {
   const last = untilPaused.at(-1);
   assert.ok(last !== undefined && last[1].type === 'run.paused');
   const asked: TimedEvent = [last[0], { ...last[1], code: 'asked' }];
   assert.equal(buildMessages([...untilPaused.slice(0, -1), asked]).at(-1)?.severity, 'info');
 });
 
-test('a plan without anything to do must be told at its end only', () => {
+test('notifies only at the end when the plan is empty', () => {
   const empty: readonly TimedEvent[] = [
     ...untilFinished.slice(0, 1),
     [1, { type: 'plan.made', plan: { takenAtMs: 0, tracks: [], left: [] } }],
     [2, { type: 'run.finished', patched: [], left: [] }],
   ];
-  assert.deepEqual(heard(empty), ['info finished | nothing to do (homelab)']);
+  assert.deepEqual(received(empty), ['info finished | nothing to do (homelab)']);
 });
 
-test('what keeps a run from starting must be told with every reason', () => {
+test('lists every reason that blocks a run', () => {
   const finding = { check: 'quorum', subject: 'cluster', what: 'no quorum', seen: '1 of 3', next: 'bring pve3 back' } as const;
   const message = buildRunBlockedNotification({ cluster: 'homelab', host: 'pve1' }, 0, [
     { ...finding, severity: 'blocker' },
@@ -220,17 +220,17 @@ test('what keeps a run from starting must be told with every reason', () => {
   assert.doesNotMatch(formatPlainTextBody(message), /not this one/);
 });
 
-test('a node that is not back must be named by the peer that says so', () => {
+test('names the node that has not come back and the peer that reports it', () => {
   const message = buildNodeDownNotification(toRunState(untilPaused), 'pve3', 50 * 60_000);
   assert.equal(formatNotificationSubject(message), 'pve1 is not back (homelab)');
   assert.match(message.text, /within 50 min/);
 });
 
-test('a message from before the cluster is known must name its node', () => {
+test('names the node when the cluster is not known yet', () => {
   assert.equal(formatNotificationSubject({ cluster: '', host: 'pve1', outcome: 'test message' }), 'test message (pve1)');
 });
 
-test('a mail must begin its subject with the outcome, name the cluster, and say the same in HTML and in text', () => {
+test('starts a mail subject with the outcome, names the cluster, and keeps HTML and text equal', () => {
   const [message] = buildMessages(untilPaused).slice(-1);
   assert.ok(message !== undefined);
   const letter = buildEmail(
@@ -248,7 +248,7 @@ test('a mail must begin its subject with the outcome, name the cluster, and say 
   }
 });
 
-test('a line break from outside must not begin a header', () => {
+test('prevents header injection through a line break', () => {
   const [message] = buildMessages(untilFinished);
   assert.ok(message !== undefined);
   assert.doesNotMatch(buildEmail({ to: ['root'] }, { ...message, outcome: 'x\r\nBcc: someone@example.org' }).subject, /[\r\n]/);

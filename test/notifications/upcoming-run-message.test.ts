@@ -26,18 +26,18 @@ const coming: Plan = {
 };
 const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: readonly Finding[] = []) =>
   buildUpcomingRunNotification({ cluster: 'homelab', host: 'pve1' }, 0, { startsMs: beganAtMs, plan: coming, findings, earlier });
-const told = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPlainTextBody(message(earlier));
+const reported = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPlainTextBody(message(earlier));
 
-test('each guest that is interrupted must be named once, with how long it is down as far as that was ever measured', () => {
-  assert.match(told([]), /^guests down: vm 108 \(license\) for several minutes; ct 200 \(web\) briefly$/m);
-  assert.match(told([toRunState(untilFinished)]), /^guests down: vm 108 \(license\) for about \d+ min; ct 200 \(web\) briefly$/m);
+test('names each interrupted guest once, with its downtime if it was ever measured', () => {
+  assert.match(reported([]), /^guests down: vm 108 \(license\) for several minutes; ct 200 \(web\) briefly$/m);
+  assert.match(reported([toRunState(untilFinished)]), /^guests down: vm 108 \(license\) for about \d+ min; ct 200 \(web\) briefly$/m);
 });
 
-test('machines must be in their order, and those that are left out named', () => {
-  assert.match(told([]), /^machines: pve2, ct 200 \(web\); not planned: pve3$/m);
+test('lists machines in order and names the excluded ones', () => {
+  assert.match(reported([]), /^machines: pve2, ct 200 \(web\); not planned: pve3$/m);
 });
 
-test('without any configuration root must get it once, also where something is in the way, and no phone may ring at night', () => {
+test('by default notifies root once, even with blockers, and sends no urgent alert', () => {
   const receivers = Object.values(configSchema.parse({}).receivers);
   const blocker = { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'no quorum', seen: '', next: 'x' } as const;
   for (const one of [message([]), message([], [blocker])]) {

@@ -49,7 +49,7 @@ async function proxroll(receivers: readonly string[], words: readonly string[], 
   return { exit, lines: lines.map((line) => line.replace(`${config}:`, '')), printed, argv: argv.join(' ') };
 }
 
-test('config check must name each secret that cannot be had or lies open, with its line and without the secret', async () => {
+test('config check reports each unavailable or exposed secret by line, without revealing it', async () => {
   const services = await httpService(createSimNtfy('tk_Real-secret').answer);
   const ntfy = (more: string) => `{ kind: ntfy, server: "${services.origin}", topic: t, ${more} }`;
   writeFileSync(join(credentials, 'good'), 'tk_Real-secret\n', { mode: 0o600 });
@@ -88,7 +88,7 @@ test('config check must name each secret that cannot be had or lies open, with i
   assert.doesNotMatch(printed, /tk_Real/);
 });
 
-test('config check must name a receiver that is unreachable, not trusted, gone, or refuses the login', async () => {
+test('config check reports a receiver that is unreachable, untrusted, deleted or rejects the login', async () => {
   const [open, sealed] = [
     await httpService(createSimDiscord('/api/webhooks/1/Right-token').answer),
     await httpService(createSimNtfy().answer, certificate),
@@ -140,7 +140,7 @@ test('config check must name a receiver that is unreachable, not trusted, gone, 
   assert.doesNotMatch(printed, /Right-|Wrong-/);
 });
 
-test('notify test as a program must reach real servers with secrets of all three kinds, none of them an argument', async () => {
+test('notify test reaches real servers with all three kinds of secret, none passed as an argument', async () => {
   const [ntfy, gotify, discord] = [
     createSimNtfy('tk_File'),
     createSimGotify('A_Credential'),

@@ -44,7 +44,7 @@ describe('Discord', async () => {
     url: `${service.origin}/api/webhooks/1/TOKEN-of-the-channel`,
   };
 
-  test('a message must be kept as an embed, and mention nobody', async () => {
+  test('sends a message as an embed without mentions', async () => {
     assert.deepEqual(await deliverNotification(receiver, { ...message, outcome: '@everyone look' }, post), { kind: 'delivered' });
     assert.match(service.asked.at(-1)?.url ?? '', /\?wait=true$/);
     const kept = discord.kept.at(-1)?.body as { embeds: [{ title: string; color: number; fields: unknown[] }]; allowed_mentions: object };
@@ -54,7 +54,7 @@ describe('Discord', async () => {
     assert.deepEqual(kept.allowed_mentions, { parse: [] });
   });
 
-  test('a link, a headline and bold words of a machine must stay text, and an address must stay whole', async () => {
+  test('escapes links, headings and bold text from a machine, and keeps addresses intact', async () => {
     const value = '# [the report](https://evil.example/a_b) **now** `x` <@1>';
     assert.deepEqual(
       await deliverNotification(receiver, { ...message, outcome: value, text: value, facts: [{ name: value, value }] }, post),
@@ -70,15 +70,15 @@ describe('Discord', async () => {
     assert.equal(embed.title, `${plain} (homelab)`);
   });
 
-  test('a message beyond every limit must be kept all the same', async () => {
+  test('delivers a message that exceeds every limit', async () => {
     assert.deepEqual(await deliverNotification(receiver, huge, post), { kind: 'delivered' });
   });
 
-  test('a message without text and facts must be kept', async () => {
+  test('delivers a message without text or facts', async () => {
     assert.deepEqual(await deliverNotification(receiver, { ...message, text: '', facts: [] }, post), { kind: 'delivered' });
   });
 
-  test('links must be buttons, and a message whose links Discord refuses must arrive without them', async () => {
+  test('sends links as buttons, and omits them if Discord rejects them', async () => {
     const linked = createSimDiscord('/api/webhooks/2/T');
     const its = await httpService(linked.answer);
     const to: NotificationReceiver = { ...receiver, url: `${its.origin}/api/webhooks/2/T` };
@@ -93,7 +93,7 @@ describe('Discord', async () => {
     await its.close();
   });
 
-  test('its rate limit must be honoured with the seconds it asks for', async () => {
+  test('waits for the time that the rate limit specifies', async () => {
     service.instead.push({
       status: 429,
       headers: { 'retry-after': '9' },
@@ -106,7 +106,7 @@ describe('Discord', async () => {
     });
   });
 
-  test('trouble of its own must pass, a webhook that is gone must not', async () => {
+  test('treats a server error as transient and a deleted webhook as permanent', async () => {
     service.instead.push({ status: 500, headers: {}, body: '<html>Internal Server Error</html>' });
     assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'later', why: 'answered 500' });
     const gone = { ...receiver, url: `${service.origin}/api/webhooks/1/other` };
@@ -131,7 +131,7 @@ describe('ntfy', async () => {
     trusts: certificate.cert,
   };
 
-  test('a message must be kept with priority, tags and what a tap opens', async () => {
+  test('delivers a message with its priority, tags and click target', async () => {
     assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'delivered' });
     const { topic, priority, tags, click } = ntfy.kept.at(-1)?.body as Record<string, unknown>;
     assert.deepEqual(
@@ -141,7 +141,7 @@ describe('ntfy', async () => {
     assert.match(ntfy.kept.at(-1)?.text ?? '', /next: look at the console of pve2/);
   });
 
-  test('links must be buttons, and a tap must open the first one where the configuration names no page', async () => {
+  test('sends links as buttons, and opens the first on tap when no page is configured', async () => {
     const { click: _, ...plain } = receiver;
     const linked = addNotificationLinks(message, 'https://192.0.2.11:8006');
     const url = 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline';
@@ -157,7 +157,7 @@ describe('ntfy', async () => {
     }
   });
 
-  test('a message beyond its limits must be kept as a message', async () => {
+  test('delivers an oversized message as a normal message', async () => {
     assert.deepEqual(await deliverNotification(receiver, huge, post), { kind: 'delivered' });
     const { message: text } = ntfy.kept.at(-1)?.body as { message: string };
     assert.ok(Buffer.byteLength(text) <= 4095 && text.endsWith('…') && !text.includes('\ufffd'));
@@ -168,7 +168,7 @@ describe('ntfy', async () => {
     assert.equal(Buffer.byteLength(ntfy.kept.at(-1)?.text ?? ''), 4095);
   });
 
-  test('429 and 500 must pass, a wrong token must not', async () => {
+  test('treats 429 and 500 as transient and a wrong token as permanent', async () => {
     service.instead.push({ status: 429, headers: {}, body: '{"code":42901,"http":429,"error":"limit reached: too many requests"}' });
     assert.deepEqual(await deliverNotification(receiver, message, post), {
       kind: 'later',
@@ -182,7 +182,7 @@ describe('ntfy', async () => {
     });
   });
 
-  test('a certificate that is not trusted must be named, and nothing is sent', async () => {
+  test('reports an untrusted certificate and sends nothing', async () => {
     const { trusts: _, ...distrustful } = receiver;
     const before = service.asked.length;
     assert.equal((await deliverNotification(distrustful, message, post)).kind, 'refused');
@@ -201,18 +201,18 @@ describe('Gotify', async () => {
   after(() => service.close());
   const receiver: NotificationReceiver = { ...base, name: 'own', kind: 'gotify', server: service.origin, token: 'Atoken' };
 
-  test('a message must be kept with its priority, the token in no address', async () => {
+  test('delivers a message with its priority and keeps the token out of the URL', async () => {
     assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'delivered' });
     assert.equal((gotify.kept.at(-1)?.body as { priority: number }).priority, 8);
     assert.doesNotMatch(service.asked.at(-1)?.url ?? '', /Atoken/);
   });
 
-  test('an empty message must not be refused', async () => {
+  test('delivers an empty message', async () => {
     const { run: _, ...bare } = message;
     assert.deepEqual(await deliverNotification(receiver, { ...bare, text: '', facts: [] }, post), { kind: 'delivered' });
   });
 
-  test('a wrong token must be refused in its own words', async () => {
+  test('reports the error of the server for a wrong token', async () => {
     const { kind, why } = (await deliverNotification({ ...receiver, token: 'x' }, message, post)) as { kind: string; why: string };
     assert.equal(kind, 'refused');
     assert.match(why, /^answered 401: Unauthorized, you need to provide a valid access token/);
@@ -236,18 +236,18 @@ describe('a webhook', async () => {
     contentType: 'application/json',
   } as const;
 
-  test('without a template it must get the whole message as JSON', async () => {
+  test('sends the whole message as JSON when there is no template', async () => {
     await deliverNotification(receiver, message, post);
     const body = JSON.parse(service.asked.at(-1)?.body ?? '') as Record<string, unknown>;
     assert.equal(body['subject'], 'paused: pve2 has not rejoined the cluster (homelab)');
     assert.deepEqual(body['facts'], message.facts);
   });
 
-  test('a template must be filled so that the body stays JSON, whatever a message holds', async () => {
-    const nasty = { ...message, outcome: '"}, "x": "\n\\ {{run}}' };
+  test('keeps a templated body valid JSON for any message', async () => {
+    const hostile = { ...message, outcome: '"}, "x": "\n\\ {{run}}' };
     await deliverNotification(
       { ...receiver, method: 'PUT', headers: { 'x-key': 'k' }, template: '{"text": "{{ subject }}", "level": "{{severity}}"}' },
-      nasty,
+      hostile,
       post,
     );
     const { method, headers, body } = service.asked.at(-1) ?? {};
@@ -255,7 +255,7 @@ describe('a webhook', async () => {
     assert.deepEqual([method, headers?.['x-key']], ['PUT', 'k']);
   });
 
-  test('a form must be encoded, plain text must not', async () => {
+  test('encodes a form but not plain text', async () => {
     await deliverNotification(
       { ...receiver, contentType: 'application/x-www-form-urlencoded', template: 'text={{severity}}&c={{cluster}}' },
       { ...message, cluster: 'a&b=c' },
@@ -266,7 +266,7 @@ describe('a webhook', async () => {
     assert.equal(service.asked.at(-1)?.body, 'a&b');
   });
 
-  test('a redirect must not carry the message elsewhere', async () => {
+  test('does not follow a redirect', async () => {
     assert.deepEqual(await deliverNotification({ ...receiver, url: `${service.origin}/moved` }, message, post), {
       kind: 'refused',
       why: 'answered 302',
@@ -286,7 +286,7 @@ describe('mail', () => {
   });
 
   for (const tls of ['starttls', 'implicit', 'none'] as const)
-    test(`a letter must arrive by ${tls}, in HTML and in text`, async () => {
+    test(`delivers a mail over ${tls}, as HTML and text`, async () => {
       const server = await smtpService({ tls, certificate, ...(tls === 'none' ? {} : { login }) });
       try {
         assert.equal(await probeNotificationReceiver(receiver(server.port, tls), post), undefined);
@@ -307,7 +307,7 @@ describe('mail', () => {
       }
     });
 
-  test('a server that offers no STARTTLS must get neither login nor letter', async () => {
+  test('sends neither login nor mail to a server without STARTTLS', async () => {
     const server = await smtpService({ tls: 'none', certificate });
     const delivery = await deliverNotification(receiver(server.port, 'starttls'), message, post);
     await server.close();
@@ -316,7 +316,7 @@ describe('mail', () => {
     assert.equal(server.letters.length, 0);
   });
 
-  test('a certificate that is not trusted must be named', async () => {
+  test('reports an untrusted certificate', async () => {
     const server = await smtpService({ tls: 'starttls', certificate, login });
     const distrustful = {
       ...receiver(server.port, 'starttls'),
@@ -329,7 +329,7 @@ describe('mail', () => {
     await server.close();
   });
 
-  test('a wrong password must be named as such', async () => {
+  test('reports a wrong password', async () => {
     const server = await smtpService({ tls: 'starttls', certificate, login: { ...login, password: 'other' } });
     assert.match((await probeNotificationReceiver(receiver(server.port, 'starttls'), post)) ?? '', /refused the login/);
     await server.close();
@@ -340,13 +340,13 @@ describe('mail', () => {
     [554, 'refused'],
   ];
   for (const [code, kind] of codes)
-    test(`a letter that meets ${code} must be ${kind}`, async () => {
+    test(`classifies the reply ${code} as ${kind}`, async () => {
       const server = await smtpService({ tls: 'starttls', certificate, login, refuses: code });
       assert.equal((await deliverNotification(receiver(server.port, 'starttls'), message, post)).kind, kind);
       await server.close();
     });
 
-  test('a server that is not there must be tried later', async () => {
+  test('retries an unreachable server later', async () => {
     const server = await smtpService({ tls: 'starttls', certificate });
     await server.close();
     const delivery = await deliverNotification(receiver(server.port, 'starttls'), message, post);
@@ -367,7 +367,7 @@ describe('the sendmail of the node', () => {
   const receiver: MailReceiver = { ...base, name: 'root', kind: 'mail', to: ['root', 'admin@example.org'] };
   const by = (sendmail: string) => ({ http: post.http, mail: createMailClient(sendmail) });
 
-  test('it must be given the whole letter on stdin, and nothing but addresses as arguments', async () => {
+  test('passes the whole mail on stdin and only addresses as arguments', async () => {
     const keep = program('keep', `printf '%s\\n' "$@" >${folder}/words; cat >${folder}/letter`);
     assert.deepEqual(await deliverNotification(receiver, message, by(keep)), { kind: 'delivered' });
     assert.equal(readFileSync(join(folder, 'words'), 'utf8'), '-i\n-B\n8BITMIME\n-f\nroot@pve1\n--\nroot\nadmin@example.org\n');
@@ -377,7 +377,7 @@ describe('the sendmail of the node', () => {
     assert.doesNotMatch(letter, /\r/);
   });
 
-  test('a mail about a run that stands must carry its report, and one that no server would take must go without it', async () => {
+  test('attaches the report to a mail about a paused run, unless it is too large', async () => {
     const keep = program('keep-all', `cat >${folder}/whole`);
     const letterWith = async (about: NotificationMessage, html: string | undefined): Promise<string> => {
       assert.deepEqual(await deliverNotification(receiver, about, by(keep), () => Promise.resolve(html)), { kind: 'delivered' });
@@ -401,19 +401,19 @@ describe('the sendmail of the node', () => {
     ['kill -KILL $$', 'later', /: sendmail was killed by SIGKILL$/],
   ];
   for (const [script, kind, why] of ends)
-    test(`it must be heard when it says: ${script}`, async () => {
+    test(`reports the result of the script: ${script}`, async () => {
       const delivery = await deliverNotification(receiver, message, by(program('fails', script)));
       assert.equal(delivery.kind, kind);
       assert.match('why' in delivery ? delivery.why : '', why);
     });
 
-  test('a node without it must be named', async () => {
+  test('names the node where it is missing', async () => {
     assert.match((await probeNotificationReceiver(receiver, by(join(folder, 'nothing')))) ?? '', /there is no .*nothing on this node/);
     assert.equal((await deliverNotification(receiver, message, by(join(folder, 'nothing')))).kind, 'refused');
   });
 });
 
-test('nothing in a message acts where it is read, whichever way it goes', () => {
+test('neutralises active content in a message for every receiver type', () => {
   const odd = 'a\u001b[2J\u202e\u200b\nb';
   const given: NotificationMessage = {
     ...message,

@@ -10,7 +10,7 @@ export interface HttpService {
   readonly origin: string;
   /** Everything that was asked. */
   readonly asked: readonly HttpRequest[];
-  /** What the next requests get in place of the service's own answer. */
+  /** These responses replace the normal ones for the next requests. */
   readonly instead: (HttpResponse | 'silence')[];
   close(): Promise<void>;
 }
@@ -22,10 +22,10 @@ export async function httpService(answer: SimHttpService, certificate?: TlsKeyPa
     let body = '';
     request.setEncoding('utf8').on('data', (chunk: string) => (body += chunk));
     request.on('end', () => {
-      const heard = requestOf(request, body);
-      asked.push(heard);
-      const said = instead.shift() ?? answer(heard, Date.now());
-      if (said !== 'silence') response.writeHead(said.status, { ...said.headers }).end(request.method === 'HEAD' ? '' : said.body);
+      const received = requestOf(request, body);
+      asked.push(received);
+      const output = instead.shift() ?? answer(received, Date.now());
+      if (output !== 'silence') response.writeHead(output.status, { ...output.headers }).end(request.method === 'HEAD' ? '' : output.body);
     });
   };
   const server: Server = certificate === undefined ? createServer(listener) : createTlsServer(certificate, listener);

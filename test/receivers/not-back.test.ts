@@ -18,7 +18,7 @@ after(() => rmSync(folder, { recursive: true }));
 const base = { severity: 'info', about: [] } as const;
 const waitedMs = 50 * 60_000;
 
-/** As the guard on a peer calls it. */
+/** This is the same call that the guard on a peer node makes. */
 function curl(config: string): Promise<{ readonly exit: number | null; readonly said: string }> {
   const file = join(folder, 'config');
   writeFileSync(file, config);
@@ -82,7 +82,7 @@ test(
   },
 );
 
-test('one receiver that refuses must not keep the others from being told', { skip: missing('curl') }, async () => {
+test('notifies the other receivers when one rejects the message', { skip: missing('curl') }, async () => {
   const ntfy = createSimNtfy();
   const [gone, there] = [await httpService(() => ({ status: 404, headers: {}, body: '' })), await httpService(ntfy.answer)];
   const config = buildNodeDownAlertCurlConfig(
@@ -99,11 +99,11 @@ test('one receiver that refuses must not keep the others from being told', { ski
   await Promise.all([gone.close(), there.close()]);
 });
 
-test('nobody to tell must leave no file', () => {
+test('writes no file when there are no receivers', () => {
   const state = toRunState(untilReboot);
   assert.equal(buildNodeDownAlertCurlConfig([], state, 'pve2', waitedMs), undefined);
   assert.equal(buildNodeDownAlertCurlConfig([{ ...base, name: 'root', kind: 'mail', to: ['root'] }], state, 'pve2', waitedMs), undefined);
-  const picky: NotificationReceiver = {
+  const strict: NotificationReceiver = {
     ...base,
     about: ['finished'],
     name: 'phone',
@@ -111,10 +111,10 @@ test('nobody to tell must leave no file', () => {
     server: 'https://n.example',
     topic: 'x',
   };
-  assert.equal(buildNodeDownAlertCurlConfig([picky], state, 'pve2', waitedMs), undefined);
+  assert.equal(buildNodeDownAlertCurlConfig([strict], state, 'pve2', waitedMs), undefined);
 });
 
-test('a mail server that is named by its IPv6 address must be one that curl can find', () => {
+test('formats the IPv6 address of a mail server so that curl accepts it', () => {
   const office: NotificationReceiver = {
     ...base,
     name: 'office',

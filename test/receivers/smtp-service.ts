@@ -19,7 +19,7 @@ export interface SmtpSetting {
   readonly tls: 'starttls' | 'implicit' | 'none';
   readonly certificate: TlsKeyPair;
   readonly login?: { readonly user: string; readonly password: string };
-  /** What it says to a login that is wrong; real ones may repeat what they were sent. */
+  /** The response to a failed login. Real servers may echo the credentials. */
   readonly refusal?: string;
   /** Refuses each letter with this code. */
   readonly refuses?: number;

@@ -59,7 +59,7 @@ const findings: readonly Finding[] = [
   },
 ];
 
-test('findings must come by severity, each with what was seen and what to do, within the width', () => {
+test('sorts findings by severity and shows their evidence and advice within the width', () => {
   assert.equal(
     formatFindings(findings, plain),
     lines(`
@@ -83,7 +83,7 @@ test('findings must come by severity, each with what was seen and what to do, wi
   );
 });
 
-test('a remark that holds for several nodes must be said once, and only where nothing else differs', () => {
+test('merges a finding shared by several nodes only when nothing else differs', () => {
   const due = (node: string, kernel = '6.17.4-2-pve'): Finding => ({
     check: 'reboot-due',
     severity: 'info',
@@ -121,16 +121,16 @@ test('a remark that holds for several nodes must be said once, and only where no
   );
 });
 
-test('no finding must say that nothing is in the way', () => {
+test('reports that nothing blocks the run when there are no findings', () => {
   assert.equal(formatFindings([], plain), 'Ready: a run can start.\n');
 });
 
-test('text must be free of escape codes unless colour is wanted', () => {
+test('prints no escape codes unless colour is enabled', () => {
   assert.doesNotMatch(formatFindings(findings, plain) + formatPlan(plan, plain), /\u001b/);
   assert.match(formatFindings(findings, { width: 80, colour: true }), /\u001b\[31mblocker\u001b\[39m/);
 });
 
-test('in the log a finding must be one line with the level of its severity', () => {
+test('logs a finding as one line at the level of its severity', () => {
   assert.deepEqual(
     formatFindingLogLines(findings).map(({ level, text }) => `${level} ${text}`)[0],
     'err blocker: no node may leave without the quorum being lost [quorum]; seen: 2 of 3 expected votes are present and 2 are needed, so that nothing at all can be spared; next: bring pve3 back',
@@ -141,7 +141,7 @@ test('in the log a finding must be one line with the level of its severity', () 
   );
 });
 
-test('a plan must say which reboots are soft, what a normal one takes there, and why the others are normal', () => {
+test('shows soft reboots in a plan, the normal reboot time, and why the others are normal', () => {
   const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
   const restarts = (steps: NodePlan['steps'], earlier: readonly RunState[] = []) =>
     formatPlan({ ...plan, tracks: [{ ...track('pve2'), steps }], left: [] }, plain, earlier);
@@ -154,7 +154,7 @@ test('a plan must say which reboots are soft, what a normal one takes there, and
   assert.doesNotMatch(restarts([reboot]), /soft/);
 });
 
-test('a plan must show order, packages, affected guests, reboots and what is left out', () => {
+test('shows the order, packages, affected guests, reboots and exclusions of a plan', () => {
   assert.equal(
     formatPlan({ ...plan, left: [...plan.left, { subject: 'pve4', why: 'on hold: new disk' }] }, plain),
     lines(`
@@ -173,7 +173,7 @@ test('a plan must show order, packages, affected guests, reboots and what is lef
   );
 });
 
-test('a plan that fits must have a line for each node', () => {
+test('prints one line per node when the plan fits', () => {
   const inPlace = track('pve2', { steps: track('pve2').steps.slice(2, 3), rebootReasons: [], drained: false });
   assert.equal(
     formatPlan(
@@ -189,7 +189,7 @@ test('a plan that fits must have a line for each node', () => {
   );
 });
 
-test('a guest that is stopped meanwhile must be named, and memory that nobody knows must not be counted as none', () => {
+test('names a guest that will be stopped, and does not count unknown memory as zero', () => {
   const text = formatPlan(
     {
       ...plan,
@@ -208,7 +208,7 @@ test('a guest that is stopped meanwhile must be named, and memory that nobody kn
   assert.match(text, /stopped during the update: vm 107 \(old\)\n/);
 });
 
-test('a guest that is stopped because its disks are on a machine must be named', () => {
+test('names a guest that is stopped because its disks are on a machine', () => {
   const shop = { kind: 'qemu', vmid: 140, title: 'vm 140 (shop)' } as const;
   const steps = [
     { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', node: 'nas', why: '', awaited: '', dependants: [shop] },
@@ -220,7 +220,7 @@ test('a guest that is stopped because its disks are on a machine must be named',
   assert.match(text, /^ {2}nas +2 packages; stopped during the update: vm 140 \(shop\)$/m);
 });
 
-test('a plan without work must say so', () => {
+test('reports an empty plan', () => {
   assert.equal(
     formatPlan({ ...plan, tracks: [] }, plain),
     lines(`
@@ -229,7 +229,7 @@ test('a plan without work must say so', () => {
   );
 });
 
-test('the status of a running run must tell node by node where it is and what is on loan', () => {
+test('shows the progress of each node and the temporary changes of an active run', () => {
   assert.equal(
     formatRunStatus(toRunState(untilReboot), at(260), plain, [toRunState(untilFinished)]),
     lines(`
@@ -256,20 +256,20 @@ test('the status of a running run must tell node by node where it is and what is
   );
 });
 
-test('the status of a run that was given up must not say that a node still waits', () => {
+test('does not show a node as waiting after the run was abandoned', () => {
   const text = formatRunStatus(toRunState([...untilPaused, [1600, { type: 'run.abandoned', outstanding: [] }]]), at(1700), plain);
   assert.match(text, /^ {2}pve2 {2}stopped at rejoin, 4 of 7 steps done, packages installed, rebooted\n/m);
   assert.doesNotMatch(text, /waiting|paused at/);
 });
 
-test('the status of a paused run must say why and what to do next', () => {
+test('shows the reason and the next step for a paused run', () => {
   assert.match(
     formatRunStatus(toRunState(untilPaused), at(1600), plain),
     /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\]\n {2}step {3}pve2: waiting for it to rejoin the cluster\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
   );
 });
 
-test('status as JSON must hold the same facts and survive being written', () => {
+test('status as JSON has the same facts and survives serialisation', () => {
   const json = JSON.parse(JSON.stringify(buildRunStatusJson(toRunState(untilPaused)))) as Record<string, unknown>;
   assert.equal(json['phase'], 'paused');
   assert.deepEqual(
@@ -280,12 +280,12 @@ test('status as JSON must hold the same facts and survive being written', () => 
     ],
   );
   assert.deepEqual(
-    (json['loans'] as Record<string, unknown>[]).map((loan) => loan['id']),
+    (json['loans'] as Record<string, unknown>[]).map((temporaryChange) => temporaryChange['id']),
     ['ha-maintenance/pve2', 'guest/101'],
   );
 });
 
-test('guests that were down must be named with their times, and counted where they are many', () => {
+test('lists guests that were down with their downtime, or counts them when there are many', () => {
   const stops = (vmid: number, seconds: number): readonly TimedEvent[] => {
     const guest = { vmid, title: `vm ${vmid}` };
     const loan = { kind: 'guest-stopped', guest: 'qemu', home: 'pve2', ...guest } as const;
@@ -296,7 +296,7 @@ test('guests that were down must be named with their times, and counted where th
       [10 + seconds, { type: 'loan.returned', loan }],
     ];
   };
-  const down = (...told: readonly TimedEvent[]) => formatGuestDowntimes(toRunState([began, ...told]));
+  const down = (...reported: readonly TimedEvent[]) => formatGuestDowntimes(toRunState([began, ...reported]));
   assert.deepEqual(down(), []);
   assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['downtime: vm 8 for 1 min 30 s, vm 7 for 1 min']);
   assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
@@ -304,7 +304,7 @@ test('guests that were down must be named with their times, and counted where th
   ]);
 });
 
-test('the summary must tell what each machine got, why it rebooted, who moved, what is left and what to look at', () => {
+test('summarises updates, reboot reasons, migrations, remaining work and warnings', () => {
   assert.equal(
     formatRunStatus(toRunState(untilFinished), at(3000), plain),
     lines(`
@@ -327,7 +327,7 @@ test('the summary must tell what each machine got, why it rebooted, who moved, w
   );
 });
 
-test('the summary of a run that is not over must list what is on loan', () => {
+test('lists temporary changes in the summary of an unfinished run', () => {
   const text = formatRunStatus(toRunState(untilPaused), at(3000), plain);
   assert.match(text, /^run 20261122-0400-3fa9 of homelab: paused since 2026-11-22 04:25\n/);
   assert.match(text, /\n {2}pve2 {2}paused at rejoin, 4 of 7 steps done, packages installed, rebooted\n/);
@@ -340,10 +340,11 @@ const statusLines: readonly [obligation: string, told: Parameters<typeof toRunSt
   ['of a paused run', untilPaused, 'paused: pve2 has not rejoined the cluster; next: look at the console of pve2, then: proxroll resume'],
   ['of a finished run', untilFinished, '2 nodes patched'],
 ];
-for (const [obligation, told, text] of statusLines)
-  test(`the service's status line ${obligation} must read: ${text}`, () => assert.equal(formatSystemdStatusLine(toRunState(told)), text));
+for (const [obligation, reported, text] of statusLines)
+  test(`the service's status line ${obligation} must read: ${text}`, () =>
+    assert.equal(formatSystemdStatusLine(toRunState(reported)), text));
 
-test('the history must have a line for each run, one that cannot be read included', () => {
+test('prints one history line per run, including an unreadable run', () => {
   assert.equal(
     formatRunHistory([
       { kind: 'read', state: toRunState(untilFinished) },
@@ -356,13 +357,13 @@ test('the history must have a line for each run, one that cannot be read include
   );
 });
 
-test('one run must be told event by event with its times', () => {
-  const told = formatFullRunLog(toJournalEntries(untilReboot), true).split('\n');
-  assert.equal(told[0], '2026-11-22 04:00:00  run 20261122-0400-3fa9 began on pve1 (cluster homelab, proxroll 0.1.0)');
-  assert.equal(told.length, untilReboot.length + 1);
+test('shows a single run event by event with timestamps', () => {
+  const reported = formatFullRunLog(toJournalEntries(untilReboot), true).split('\n');
+  assert.equal(reported[0], '2026-11-22 04:00:00  run 20261122-0400-3fa9 began on pve1 (cluster homelab, proxroll 0.1.0)');
+  assert.equal(reported.length, untilReboot.length + 1);
 });
 
-test('lines must break between words, never inside a figure with its unit, and a long word must stay whole', () => {
+test('wraps between words, and never splits a long word or a number from its unit', () => {
   assert.deepEqual(wrapText('it took 6 min 43 s for /a/path/that/is/far/too/long', 10), [
     'it took',
     '6 min 43 s',
@@ -372,7 +373,7 @@ test('lines must break between words, never inside a figure with its unit, and a
   assert.deepEqual(wrapWithIndent('  head  ', 'one two three four five', 28), ['  head  one two three four', '        five']);
 });
 
-test('a sentence must begin with a capital letter, unless a name is its first word', () => {
+test('capitalises a sentence unless it starts with a name', () => {
   const texts = ['the cluster is not as it was', 'pve2 has not come back', 'vm 101 (db) does not run', 'alpha: waiting', 'alpha is back'];
   assert.deepEqual(
     texts.map((text) => capitalizeSentence(text, ['alpha'])),

@@ -1,4 +1,4 @@
-/** A run as its journal tells it, for the tests of everything that reads one. Times are seconds after 04:00:00 UTC. */
+/** Journal fixtures for tests of code that reads a run. Times are seconds after 04:00:00 UTC. */
 import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
 import type { PackageSet } from '../../src/model/packages/package-set.ts';
 import type { GuestEvacuation, Plan, NodePlan } from '../../src/model/plan/plan.ts';
@@ -16,12 +16,12 @@ export function at(seconds: number): number {
 
 export type TimedEvent = readonly [seconds: number, event: RunEvent];
 
-export function toJournalEntries(told: readonly TimedEvent[]): readonly JournalEntry[] {
-  return told.map(([seconds, event], seq) => ({ v: 1, seq, at: at(seconds), event }));
+export function toJournalEntries(reported: readonly TimedEvent[]): readonly JournalEntry[] {
+  return reported.map(([seconds, event], seq) => ({ v: 1, seq, at: at(seconds), event }));
 }
 
-export function toRunState(told: readonly TimedEvent[]): RunState {
-  const state = replayJournalEntries(toJournalEntries(told));
+export function toRunState(reported: readonly TimedEvent[]): RunState {
+  const state = replayJournalEntries(toJournalEntries(reported));
   if (state === undefined) throw new Error('a story begins with run.began');
   return state;
 }

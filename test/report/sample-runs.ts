@@ -1,4 +1,4 @@
-/** The runs that reports are judged by: one that ended well, one that stands still, and a large one. */
+/** Sample runs for report tests: a successful run, a paused run and a large run. */
 import type { JournalEntry } from '../../src/model/run/event.ts';
 import type { FaultContext } from '../../sim/faults/fault.ts';
 import { nodeFaults } from '../../sim/faults/node.ts';
@@ -6,7 +6,7 @@ import { GiB, type GuestSpec, type NodeSpec, type WorldSpec } from '../../sim/wo
 import { fiveNodeWorld, packageSets } from '../../sim/world/presets.ts';
 import { simulateRunForReport } from './simulated-run.ts';
 
-/** One guest has its disk on local storage, so its owner lets it be stopped. */
+/** One guest has its disk on local storage, so the configuration allows stopping it. */
 const config = { guests: { by_vmid: { '111': 'shutdown' } } };
 
 let finished: Promise<readonly JournalEntry[]> | undefined;

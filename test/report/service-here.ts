@@ -1,7 +1,7 @@
 /**
- * What the service is to whoever follows it: a process of its own that writes a run into a state folder on the disk, with earlier runs beside it. The
+ * Stands in for the service: a separate process that writes a run into a state folder on disk, next to earlier runs. The
  * cluster is the simulator's, its clock goes faster than ours. At the first reboot its time stands still until there is a file `go-on`, so that
- * whoever watches misses nothing on a busy machine. Run by `follow.test.ts`.
+ * follower misses nothing on a busy machine. Run by `follow.test.ts`.
  */
 import { cpSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -17,7 +17,7 @@ import { World } from '../../sim/world/world.ts';
 import { fiveNodeWorld } from '../../sim/world/presets.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 
-// It shares a terminal with whoever follows it, which the real service never does: ^C is not meant for it.
+// Unlike the real service, this process shares a terminal with the follower, so it has to ignore ^C.
 process.on('SIGINT', () => undefined);
 
 const [folder = '', speed = '60', earlier = ''] = process.argv.slice(2);
@@ -72,7 +72,7 @@ async function run(seed: number, atMs: number, pace?: number): Promise<ReadonlyM
   return disk.files;
 }
 
-/** The time it stands at is in `stands-at`, for whoever shows one. */
+/** The current simulated time is written to `stands-at` so that the follower can display it. */
 async function standStill(nowMs: number): Promise<void> {
   writeFileSync(join(folder, 'stands-at.new'), String(nowMs));
   renameSync(join(folder, 'stands-at.new'), join(folder, 'stands-at'));

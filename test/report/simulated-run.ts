@@ -14,7 +14,7 @@ export interface Simulation {
   readonly ownNode: string;
   readonly seed?: number;
   readonly config?: object;
-  /** Told of every entry: the moment to let something go wrong. */
+  /** Called for every journal entry, so that a test can inject a fault. */
   readonly onEntry?: (entry: JournalEntry, world: World) => void;
 }
 

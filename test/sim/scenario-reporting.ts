@@ -25,7 +25,7 @@ export async function setUpScenarioReporting(
   const { receivers } = await readSecrets({ receivers: 'receivers' in life.config ? site.config.receivers : {} }, noSecretSources);
   const parts: RunListener[] = [];
   if (receivers.length > 0) {
-    const tells = createNotifier({
+    const notifier = createNotifier({
       receivers,
       clock: site.ports.clock,
       deliver: (receiver, message) => {
@@ -34,7 +34,7 @@ export async function setUpScenarioReporting(
       },
       onUndelivered: ({ receiver, why }) => life.say(`${receiver.name} was not told: ${why}`),
     });
-    parts.push(createNotificationListener(tells, site.ports.clock, 'this node', site.config.web_address));
+    parts.push(createNotificationListener(notifier, site.ports.clock, 'this node', site.config.web_address));
   }
   if ('metrics' in life.config)
     parts.push(createMetricsListener(site, { write: createMetricsChangeLogger(life), onError: (error) => life.say(String(error)) }));

@@ -34,7 +34,7 @@ function waitForText(tab: Page, selector: string, text: string | RegExp): Promis
   return tab.locator(selector, { hasText: text }).waitFor();
 }
 
-test('a running run must be followed without reloading, and paused by one tap', { skip }, async () => {
+test('follows an active run without reloading and pauses it with one tap', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilReboot));
   await opened(page, async (tab) => {
     await waitForText(tab, '#now h1', /0 of 2 nodes done/);
@@ -49,7 +49,7 @@ test('a running run must be followed without reloading, and paused by one tap', 
   });
 });
 
-test('what changes each second must neither take the focus nor close what is open', { skip }, async () => {
+test('keeps the focus and open sections during live updates', { skip }, async () => {
   await opened(await startPageFixture(toJournalEntries(untilReboot)), async (tab) => {
     await tab.locator('#ask-cancel summary').click();
     await tab.locator('#do-cancel button').focus();
@@ -59,7 +59,7 @@ test('what changes each second must neither take the focus nor close what is ope
   });
 });
 
-test('the page must outlive the reboot of its own node, whether nothing answers there or something else does', { skip }, async () => {
+test('the page survives a reboot of its node, whether nothing or another service responds meanwhile', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilReboot), {
     root: { holds: [], others: [{ name: 'pve3', address: '192.0.2.13' }] },
   });
@@ -83,7 +83,7 @@ test('the page must outlive the reboot of its own node, whether nothing answers 
   });
 });
 
-test('a login that has run out must be said, and a new one must lead back', { skip }, async () => {
+test('reports an expired login and returns to the page after a new one', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilPaused));
   await opened(page, async (tab) => {
     await tab.locator('#now h1').waitFor();
@@ -94,7 +94,7 @@ test('a login that has run out must be said, and a new one must lead back', { sk
   });
 });
 
-test('every view must be readable for everybody, on a phone in the dark and on a desk', { skip }, async () => {
+test('every view is accessible on a phone in dark mode and on a desktop', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilReboot));
   await opened(page, async (tab) => {
     const judge = async (path: string) => {

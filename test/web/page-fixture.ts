@@ -43,11 +43,11 @@ export interface Answering {
   now(): number;
   /** Lets time pass at once. */
   skip(ms: number): void;
-  /** Of an account that Proxmox VE knows. */
+  /** The account must exist in Proxmox VE. */
   cookie(name?: string): string;
-  /** As a browser asks that is logged in. @returns the status and the text */
+  /** Sends a request like a logged-in browser, and returns the status and the body. */
   get(path: string, name?: string): Promise<{ readonly status: number; readonly body: string }>;
-  /** What a button sends, with its own token unless another is given. */
+  /** Submits the form of a button, using its own token unless another is given. */
   press(
     fields: Readonly<Record<string, string>>,
     headers?: Readonly<Record<string, string>>,
@@ -112,7 +112,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
 
 export interface PageFixture extends Omit<Answering, 'close'> {
   readonly url: string;
-  /** As when its node reboots: nothing listens there until it is back. */
+  /** Simulates a reboot of the node, during which nothing listens on the port. */
   leave(): Promise<void>;
   back(): Promise<void>;
   /** Something answers in its place: that there is nothing. */

@@ -12,18 +12,18 @@ const running = toJournalEntries(untilReboot);
 
 async function on(
   entries: readonly JournalEntry[],
-  look: (page: Answering) => Promise<void>,
+  inspect: (page: Answering) => Promise<void>,
   options: Parameters<typeof answering>[1] = {},
 ) {
   const page = await answering(entries, options);
   try {
-    await look(page);
+    await inspect(page);
   } finally {
     page.close();
   }
 }
 
-/** As people read it. */
+/** Returns the text as a user sees it. */
 function textOf(html: string): string {
   return html
     .replace(/^[^]*<main[^>]*>/, '')
@@ -31,7 +31,7 @@ function textOf(html: string): string {
     .replaceAll(/\s+/g, ' ');
 }
 
-test('whoever is not let in must be told why and what to do, and nothing else', () =>
+test('shows a rejected user only the reason and what to do', () =>
   on(running, async ({ answers, asked, now }) => {
     const cases = {
       '': 'You are not logged in',
@@ -51,7 +51,7 @@ test('whoever is not let in must be told why and what to do, and nothing else', 
     assert.deepEqual(asked, []);
   }));
 
-test('an account without the right to look must hear that, and one that may only look must see no button but the reason', () =>
+test('rejects an account without view permission, and shows a read-only account the reason instead of buttons', () =>
   on(
     running,
     async ({ get, press, asked }) => {
@@ -67,7 +67,7 @@ test('an account without the right to look must hear that, and one that may only
     { accounts: { 'viewer@pve': { '/': auditor }, 'guest@pve': {} } },
   ));
 
-test('a form that is not ours, or asks for what there is not, must change nothing', () =>
+test('changes nothing for a foreign form or an unknown action', () =>
   on(running, async ({ press, asked }) => {
     const pause = { wish: 'pause', run: '20261122-0400-3fa9' };
     const wrong = [
@@ -90,7 +90,7 @@ test('a form that is not ours, or asks for what there is not, must change nothin
     assert.equal(asked.length, 1);
   }));
 
-test('a plan that has changed between look and tap must be refused in words, with what to do', () =>
+test('rejects a plan that changed after it was shown, and explains what to do', () =>
   on(
     toJournalEntries(untilFinished),
     async ({ press }) => {
@@ -101,12 +101,12 @@ test('a plan that has changed between look and tap must be refused in words, wit
     { answer: () => ({ refused: 'the cluster is not as it was', next: 'look at the plan again' }) },
   ));
 
-test('names from outside must be text wherever they are shown', async () => {
+test('escapes external names wherever they are shown', async () => {
   const evil = '<img src=x onerror=alert(1)>';
   const [, first] = began;
   for (const story of [untilPaused, untilFinished]) {
-    const told = toJournalEntries([[0, { ...first, cluster: evil } as typeof first], ...story.slice(1)]);
-    const text = JSON.stringify(told).replaceAll('vm 101 (db)', `vm 101 (${evil})`).replaceAll('look at the console', evil);
+    const received = toJournalEntries([[0, { ...first, cluster: evil } as typeof first], ...story.slice(1)]);
+    const text = JSON.stringify(received).replaceAll('vm 101 (db)', `vm 101 (${evil})`).replaceAll('look at the console', evil);
     await on(JSON.parse(text) as JournalEntry[], async ({ get, store, now }) => {
       await savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: evil, why: evil }] }, [
         { check: evil, severity: 'blocker', subject: evil, what: evil, seen: evil, next: evil },
@@ -121,7 +121,7 @@ test('names from outside must be text wherever they are shown', async () => {
   }
 });
 
-test('whoever watches when too many do must be told so, and the others must go on', () =>
+test('rejects a viewer over the limit with a message, and keeps the others connected', () =>
   on(running, async ({ answers, cookie }) => {
     const gone = new AbortController();
     const headers = { host: 'pve1:8016', cookie: `PVEAuthCookie=${cookie()}` };
@@ -137,22 +137,22 @@ test('whoever watches when too many do must be told so, and the others must go o
     assert.deepEqual([watching.length, refused], [20, 80]);
   }));
 
-test('a login that ends while somebody watches must end the watching, and nothing must be told after it', () =>
+test('closes the event stream and sends nothing more when a login expires', () =>
   on(running, async ({ answers, cookie, skip }) => {
     const answer = await answers({ method: 'GET', path: '/live', headers: { cookie: `PVEAuthCookie=${cookie()}` }, body: '', from: '' });
     assert.ok('live' in answer);
-    const told: string[] = [];
+    const received: string[] = [];
     await answer.live((event) => {
-      told.push(event);
+      received.push(event);
       if (event === 'events') skip(2 * 3_600_000);
     }, new AbortController().signal);
     assert.deepEqual(
-      told.filter((event) => event !== 'alive'),
+      received.filter((event) => event !== 'alive'),
       ['now', 'machines', 'events', 'login'],
     );
   }));
 
-test('a body without end must be cut off', async () => {
+test('cuts off an endless request body', async () => {
   const page = await startPageFixture(running);
   try {
     const status = await new Promise<number | undefined>((resolve, reject) => {
@@ -167,7 +167,7 @@ test('a body without end must be cut off', async () => {
   }
 });
 
-test('each state of a run must say what is down, whether it can wait, what happened, and what to do', async () => {
+test('shows the outage, urgency, cause and next step for each run state', async () => {
   const stories: readonly (readonly [entries: readonly JournalEntry[], options: Parameters<typeof answering>[1], words: RegExp])[] = [
     [
       toJournalEntries(untilPaused),
@@ -199,7 +199,7 @@ test('names who approved the plan, with a space before the name', () =>
     { root: { holds: [], approved: { digest: computePlanDigest(plan), by: 'anna@pam' } } },
   ));
 
-test('a plan must say what it does, what keeps it from starting, and which plan is approved', () =>
+test('shows the steps and blockers of a plan, and which plan is approved', () =>
   on(
     toJournalEntries(untilFinished),
     async ({ get, store, now, press, skip }) => {
@@ -208,7 +208,7 @@ test('a plan must say what it does, what keeps it from starting, and which plan 
       const digest = await savePlanByDigest(store, { ...plan, takenAtMs: now() }, [
         { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
       ]);
-      // What only root can read is there a moment later.
+      // Data that only root can read arrives a moment later.
       await get('/plan');
       skip(2000);
       const text = textOf((await get('/plan')).body);
@@ -233,7 +233,7 @@ test('a plan must say what it does, what keeps it from starting, and which plan 
     },
   ));
 
-test('while a run is not over, the plan must be that of the run, and nothing else can be started', () =>
+test('shows the plan of an unfinished run and allows no other start', () =>
   on(running, async ({ get, store, now }) => {
     await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
     const { body } = await get('/plan');
@@ -241,11 +241,11 @@ test('while a run is not over, the plan must be that of the run, and nothing els
     assert.doesNotMatch(body, /<button/);
   }));
 
-test('what somebody has asked of the run must be told with the name, and not be asked for again', () =>
+test('shows a pending request with its requester, and does not offer it again', () =>
   on(
     running,
     async ({ get, skip }) => {
-      // Nobody waits for what only root can read: it is in the next view.
+      // The page does not wait for data that only root can read. That data appears in the next view.
       await get('/');
       skip(1000);
       const { body } = await get('/');
@@ -256,7 +256,7 @@ test('what somebody has asked of the run must be told with the name, and not be 
     { root: { holds: [], asked: { wish: 'pause', by: 'anna@pam', atMs: Number.MAX_SAFE_INTEGER } } },
   ));
 
-test('a rehearsal must be told beside the plan, also what it cannot do', async () => {
+test('shows a rehearsal next to the plan, including its limitations', async () => {
   const said = 'a run would pause\nseen: no answer\nnext: look at its console';
   await on(
     toJournalEntries([]),

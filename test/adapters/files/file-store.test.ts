@@ -17,7 +17,7 @@ let made = 0;
 const newFolder = (): string => join(root, `state-${(made += 1)}`);
 const mode = (path: string): string => (statSync(path).mode & 0o777).toString(8);
 
-test('what was appended is read back in order, also by another process later', async () => {
+test('reads appended entries back in order, also from a later process', async () => {
   const folder = newFolder();
   const store = createFileStateStore(folder);
   await store.append('runs/1/journal.jsonl', 'one\n');
@@ -31,7 +31,7 @@ test('appends that were not waited for keep their order', async () => {
   assert.equal(await store.read('log'), [...Array(50).keys()].map((n) => `${n}\n`).join(''));
 });
 
-test('a write replaces the whole file and leaves nothing beside it', async () => {
+test('replaces the whole file and leaves no temporary file', async () => {
   const folder = newFolder();
   const store = createFileStateStore(folder);
   await store.write('a/status.json', 'long text');
@@ -40,7 +40,7 @@ test('a write replaces the whole file and leaves nothing beside it', async () =>
   assert.deepEqual(readdirSync(join(folder, 'a')), ['status.json']);
 });
 
-test('a file or folder that is not there reads as undefined and lists as empty', async () => {
+test('reads a missing file as undefined and lists a missing folder as empty', async () => {
   const store = createFileStateStore(newFolder());
   assert.equal(await store.read('none'), undefined);
   assert.deepEqual(await store.list(''), []);
@@ -73,7 +73,7 @@ test('folders and files are for root alone', async () => {
   assert.deepEqual([join(folder, 'plan.json'), join(folder, 'runs/1/journal.jsonl')].map(mode), ['600', '600']);
 });
 
-test('what is made below a folder that its group may read must be readable by it, and nothing beside that folder', async () => {
+test('makes new files group-readable only below a group-readable folder', async () => {
   const folder = newFolder();
   const store = createFileStateStore(folder);
   await store.write('runs/1/state.json', 'x');
@@ -108,7 +108,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
       execFileSync('umount', [disk]);
     }
   };
-  test('an append that does not fit counts for nothing, and one that fits still works', () =>
+  test('discards an append that does not fit, and accepts a later one that does', () =>
     withDisk(async (folder) => {
       const store = createFileStateStore(folder);
       await store.append('journal', 'first\n');
@@ -117,7 +117,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
       await store.append('journal', 'second\n');
       assert.equal(await store.read('journal'), 'first\nsecond\n');
     }));
-  test('a write that does not fit leaves the old text and no rest', () =>
+  test('keeps the old content and leaves no partial file when a write does not fit', () =>
     withDisk(async (folder) => {
       const store = createFileStateStore(folder);
       await store.write('plan.json', 'old');
@@ -128,7 +128,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
 });
 
 describe('the lock', () => {
-  test("where its file cannot be made, the system's own reason is told", async () =>
+  test('reports the system error when the file cannot be created', async () =>
     // Not even root can create a file there.
     assert.rejects(createFileStateStore('/sys/kernel').lock('run'), ({ code, path }: NodeJS.ErrnoException) => {
       assert.match(code ?? '', /^(EACCES|EPERM|EROFS)$/);
@@ -205,7 +205,7 @@ describe('the lock', () => {
     await gone;
   });
 
-  test('that is lost is told', async () => {
+  test('is reported when it is lost', async () => {
     const folder = newFolder();
     const lost: string[] = [];
     const before = new Set(descendants(process.pid));
@@ -245,7 +245,7 @@ async function synced(work: () => Promise<void>): Promise<readonly string[]> {
   }
 }
 
-test('what is promised to be on the disk must have been through fsync, and then the folder that has its name', async () => {
+test('calls fsync on a durable file and then on its folder', async () => {
   const folder = newFolder();
   const store = createFileStateStore(folder);
   await store.append('runs/a/journal.jsonl', 'one\n');
@@ -258,7 +258,7 @@ test('what is promised to be on the disk must have been through fsync, and then 
   ]);
 });
 
-test('of a long file its beginning and its end can be read alone', async () => {
+test('reads only the beginning or the end of a long file', async () => {
   const store = createFileStateStore(newFolder());
   await store.write('long', 'beginning, middle and end');
   assert.equal(await store.readPart('long', 'beginning', 9), 'beginning');

@@ -64,38 +64,38 @@ for (const [name, server, trusts] of servers)
       server.close();
     });
 
-    test('method, headers and body must arrive, and status, headers and body come back', async () => {
+    test('sends the method, headers and body, and returns the status, headers and body', async () => {
       const answer = await http.send(to(`${origin}/a?b=c`, trust));
       assert.equal(answer.status, 201);
       assert.equal(answer.headers['x-seen'], 'Yes');
       assert.deepEqual(JSON.parse(answer.body), { method: 'POST', url: '/a?b=c', type: 'text/plain', body: 'grüße' });
     });
 
-    test('a redirect must be an answer and not be followed', async () => {
+    test('returns a redirect without following it', async () => {
       const answer = await http.send(to(`${origin}/moved`, trust));
       assert.equal(answer.status, 302);
       assert.equal(answer.headers['location'], '/elsewhere');
     });
 
-    test('an answer without end must be read only so far', async () => {
+    test('stops reading an endless response at the limit', async () => {
       assert.equal((await http.send(to(`${origin}/endless`, trust))).body.length, maxResponseBodyLength);
     });
 
-    test('silence must be a failure when the deadline has passed, and name host and port only', async () => {
+    test('fails at the deadline and names only the host and port', async () => {
       const { kind, message } = await failure(to(`${origin}/silent/${secret}`, { ...trust, deadlineMs: 100 }));
       assert.equal(kind, 'no-answer');
       assert.ok(message.startsWith(`${origin}: no answer within`));
       assert.ok(!message.includes(secret));
     });
 
-    test('a broken connection must be a failure that may have been heard', async () => {
+    test('reports that a request on a broken connection may have been received', async () => {
       const { kind, message } = await failure(to(`${origin}/broken/${secret}`, trust));
       assert.equal(kind, 'no-answer');
       assert.ok(!message.includes(secret));
     });
 
     if (trusts !== undefined)
-      test('a certificate that nobody vouches for must be refused by name', async () => {
+      test('rejects an untrusted certificate with a specific error', async () => {
         const { kind, message } = await failure(to(`${origin}/${secret}`));
         assert.equal(kind, 'certificate');
         assert.match(message, /self.signed certificate/);
@@ -103,7 +103,7 @@ for (const [name, server, trusts] of servers)
       });
 
     if (trusts !== undefined)
-      test('a trusted certificate for another name must be refused', async () => {
+      test('rejects a trusted certificate for another name', async () => {
         const elsewhere = createSelfSignedCertificate(['elsewhere.example']);
         const other = createTlsServer(elsewhere, answers);
         await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
@@ -113,7 +113,7 @@ for (const [name, server, trusts] of servers)
       });
   });
 
-test('a closed port must be unreachable', async () => {
+test('reports a closed port as unreachable', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
@@ -124,11 +124,11 @@ test('a closed port must be unreachable', async () => {
   assert.ok(!message.includes(secret));
 });
 
-test('a host without an address must be unreachable', async () => {
+test('reports a host without an address as unreachable', async () => {
   assert.equal((await failure(to('http://nowhere.invalid/', { deadlineMs: 10_000 }))).kind, 'unreachable');
 });
 
-test('what is no address must be refused without repeating it', async () => {
+test('rejects an invalid address without echoing it', async () => {
   const { kind, message } = await failure(to(`not an address ${secret}`));
   assert.equal(kind, 'unreachable');
   assert.ok(!message.includes(secret));

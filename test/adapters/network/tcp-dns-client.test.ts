@@ -75,7 +75,7 @@ describe('a name server on this machine', () => {
     });
   }
 
-  test('must take a connection, and a port without anybody must say so', async () => {
+  test('connects to an open port and reports a closed one', async () => {
     await net.connect({ host: '127.0.0.1', port }, 5000);
     const empty = createServer();
     await new Promise<void>((resolve) => empty.listen(0, '127.0.0.1', resolve));

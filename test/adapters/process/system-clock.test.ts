@@ -4,14 +4,14 @@ import { createSystemClock, createSystemRandom } from '../../../src/adapters/pro
 
 const clock = createSystemClock();
 
-test('a sleep takes its time, and elapsed time never runs back', async () => {
+test('sleeps for the given time, and elapsed time is monotonic', async () => {
   const before = clock.elapsed();
   await clock.sleep(30);
   assert.ok(clock.elapsed() - before >= 29);
   assert.ok(Math.abs(clock.now() - Date.now()) < 1000);
 });
 
-test('a sleep that is no longer wanted is over at once, without an error', async () => {
+test('ends an aborted sleep immediately without an error', async () => {
   const before = clock.elapsed();
   const stop = new AbortController();
   const asleep = clock.sleep(60_000, stop.signal);
@@ -21,7 +21,7 @@ test('a sleep that is no longer wanted is over at once, without an error', async
   assert.ok(clock.elapsed() - before < 5_000);
 });
 
-test('a sleep longer than a timer can be does not end at once', async () => {
+test('does not return early from a sleep longer than the maximum timer delay', async () => {
   const stop = new AbortController();
   let over = false;
   const asleep = clock.sleep(2 ** 33, stop.signal).then(() => (over = true));

@@ -13,7 +13,7 @@ function streams(stderrIsTerminal: boolean) {
 
 const written = (stream: PassThrough) => stripVTControlCharacters((stream.read() as Buffer | null)?.toString() ?? '');
 
-test('a question must be put where a person sees it, also while errors go into a file', async () => {
+test('shows a prompt on the terminal even when stderr is redirected', async () => {
   for (const isTerminal of [true, false]) {
     const at = streams(isTerminal);
     at.stdin.write('y\n');
@@ -22,7 +22,7 @@ test('a question must be put where a person sees it, also while errors go into a
   }
 });
 
-test('the end of input must be no answer, and leave the line of the question', async () => {
+test('treats the end of input as no answer and ends the prompt line', async () => {
   const at = streams(true);
   at.stdin.end();
   assert.equal(await promptUser('Start? ', at), undefined);

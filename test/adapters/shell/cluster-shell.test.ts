@@ -56,7 +56,7 @@ test('every command is noted with host, argv, time and exit code, and with nothi
   assert.ok(!JSON.stringify(notes).includes('secret'));
 });
 
-test('a command without an answer is noted with the reason, and its failure passes through', async () => {
+test('logs why a command gave no result and rethrows the error', async () => {
   const { cluster, notes } = shell();
   await assert.rejects(cluster.run({ ...other, name: 'down' }, command), ShellError);
   await assert.rejects(cluster.runAll({ ...other, name: 'down' }, [command]), ShellError);
@@ -69,11 +69,11 @@ test('a command without an answer is noted with the reason, and its failure pass
   );
 });
 
-test('never more than two pvesh are at work on the own node, whoever asks for them, and a failed one makes room', async () => {
-  const atWork = new Map([true, false].map((isOwn) => [isOwn, { now: 0, most: 0 }]));
+test('runs at most two pvesh processes on the local node, and frees the slot of a failed one', async () => {
+  const active = new Map([true, false].map((isOwn) => [isOwn, { now: 0, most: 0 }]));
   const counted: Shell = {
     run: async ({ own: isOwn }, { argv }) => {
-      const count = atWork.get(isOwn) ?? { now: 0, most: 0 };
+      const count = active.get(isOwn) ?? { now: 0, most: 0 };
       if (argv[0] === 'pvesh') count.most = Math.max(count.most, ++count.now);
       await new Promise((resolve) => setImmediate(resolve));
       if (argv[0] === 'pvesh') count.now--;
@@ -95,23 +95,23 @@ test('never more than two pvesh are at work on the own node, whoever asks for th
     ...['get', 'get', 'get', 'get'].map((word) => cluster.run(other, ask(word))),
   ]);
   assert.equal(asked.filter(({ status }) => status === 'fulfilled').length, 9);
-  assert.deepEqual([atWork.get(true)?.most, atWork.get(false)?.most], [2, 4]);
+  assert.deepEqual([active.get(true)?.most, active.get(false)?.most], [2, 4]);
 });
 
 test('never more than four guests of a node are asked at once, and no node waits for another', async () => {
-  const atWork = new Map<string, number>();
+  const active = new Map<string, number>();
   let most = 0;
   const counted: Shell = {
     run: async ({ through }) => {
       const node = through?.node.name ?? '';
-      atWork.set(node, (atWork.get(node) ?? 0) + 1);
-      assert.ok((atWork.get(node) ?? 0) <= 4);
+      active.set(node, (active.get(node) ?? 0) + 1);
+      assert.ok((active.get(node) ?? 0) <= 4);
       most = Math.max(
         most,
-        [...atWork.values()].reduce((sum, count) => sum + count, 0),
+        [...active.values()].reduce((sum, count) => sum + count, 0),
       );
       await new Promise((resolve) => setImmediate(resolve));
-      atWork.set(node, (atWork.get(node) ?? 0) - 1);
+      active.set(node, (active.get(node) ?? 0) - 1);
       return answer;
     },
     runAll: () => Promise.resolve([]),

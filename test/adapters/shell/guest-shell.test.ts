@@ -91,7 +91,7 @@ for (const [guest, onNode, kind] of [
 ] as const) {
   const shell = createGuestShell(onNode, createSystemRandom(), clock);
 
-  test(`a command in ${kind} must find our environment alone, its input, and have its own answer`, async () => {
+  test(`runs a command in ${kind} with only the proxroll environment, its input and its own result`, async () => {
     process.env['LEAKED'] = 'of the node';
     const script = 'echo "$LEAKED|$LC_ALL|$PATH"; cat; echo ö >&2; exit 3';
     const answer = await shell.run(guest, { ...reads('sh', '-c', script), stdin: "it's in\n" });
@@ -101,7 +101,7 @@ for (const [guest, onNode, kind] of [
     );
   });
 
-  test(`a batch in ${kind} must be one call on the node, and one that is missing must not stop the others`, async () => {
+  test(`runs a batch in ${kind} as one call on the node, and continues after a missing command`, async () => {
     let calls = 0;
     const counted = createGuestShell((host, command) => (calls++, onNode(host, command)), createSystemRandom(), clock);
     // The working access method is detected only once.
@@ -125,12 +125,12 @@ for (const [guest, onNode, kind] of [
   });
 }
 
-test('a VM that prints without an end must be left by its node, not be carried through it, and answer the next question', async () => {
-  let heard = 0;
+test('cuts off endless output from a VM on its node, and runs the next command', async () => {
+  let received = 0;
   const counted = createGuestShell(
     async (host, command) => {
       const answer = await short(host, command);
-      heard = Math.max(heard, answer.stdout.length);
+      received = Math.max(received, answer.stdout.length);
       return answer;
     },
     createSystemRandom(),
@@ -138,7 +138,7 @@ test('a VM that prints without an end must be left by its node, not be carried t
   );
   const flood = counted.runAll(vm, [reads('sh', '-c', 'yes | head -c 9000000')]);
   await assert.rejects(flood, { kind: 'no-answer', detail: "the output exceeded the guest agent's limit" });
-  assert.ok(heard < 1000, `${heard} characters`);
+  assert.ok(received < 1000, `${received} characters`);
   try {
     leftByAgent = 'x'.repeat(15_000_000);
     assert.equal((await counted.run(vm, reads('echo', 'here'))).stdout, 'here\n');
@@ -147,7 +147,7 @@ test('a VM that prints without an end must be left by its node, not be carried t
   }
 });
 
-test('on the own node a container must be entered from a unit of its own: the sandbox of the service lets nobody in', async () => {
+test('enters a container on the local node from a separate unit, outside the service sandbox', async () => {
   const asked: string[] = [];
   const own = createGuestShell(
     (_host, { argv }) => {
@@ -171,7 +171,7 @@ test('on the own node a container must be entered from a unit of its own: the sa
   }
 });
 
-test('the questions about packages must be answered by the real apt and dpkg of a guest as they are by those of a node', async () => {
+test('real apt and dpkg answer the package queries in a guest as they do on a node', async () => {
   for (const host of [container, vm]) {
     const { pending, audit, release, held } = await runQueries(
       { shell, host },
@@ -195,21 +195,21 @@ const refused = async (guest: Host, answer: CommandResult): Promise<ShellError> 
   return assert.fail();
 };
 
-test('a guest that cannot be got into must be unreachable, named by itself, with the reason of the node', async () => {
+test('reports an inaccessible guest as unreachable, with its name and the error from the node', async () => {
   const { kind, message } = await refused(vm, toCommandResult(readRecording('pve-9.2-guests', 'qm-guest-exec-agent-stopped')));
   assert.deepEqual([kind, message], ['unreachable', 'cannot reach vm 105 (web): QEMU guest agent is not running']);
   const down = { exitCode: 255, stdout: '', stderr: "container '110' not running!\n", tookMs: 1 };
   assert.match((await refused(container, down)).message, /^cannot reach ct 110 \(dns1\): container '110' not running!$/);
 });
 
-test('of a guest that answers with noise, a few plain words must be quoted', async () => {
+test('quotes only a short, plain excerpt of garbage output from a guest', async () => {
   const noise = { exitCode: 0, stdout: '\u001b[2J\u0007 noise\n'.repeat(300_000), stderr: '', tookMs: 1 };
   const { detail } = await refused(container, noise);
   assert.ok(detail.length <= 400, `${detail.length} characters`);
   assert.match(detail, /^the shell did not start in the guest; the output was: \[2J +noise [^\p{Cc}]*…$/u);
 });
 
-test('a program that outlives its time must be no answer, for it may have done its work', async () => {
+test('gives no result for a program that times out, because it may have completed its work', async () => {
   assert.equal((await refused(vm, toCommandResult(readRecording('pve-9.2-guests', 'qm-guest-exec-timeout')))).kind, 'no-answer');
 });
 
@@ -222,7 +222,7 @@ const failureOf = (call: Promise<unknown>): Promise<ShellError> =>
     },
   );
 
-test('a container that hangs must be no answer long before its deadline, and not be asked again and again', async () => {
+test('gives up on a hung container well before the deadline and does not keep retrying', async () => {
   const frozen: Host = { ...container, name: 'ct 111 (frozen)', through: { node, kind: 'lxc', vmid: 111 } };
   for (let time = 0; time < 3; time++) {
     const { kind, message } = await failureOf(shell.runAll(frozen, [reads('true'), reads('true')]));
@@ -232,14 +232,14 @@ test('a container that hangs must be no answer long before its deadline, and not
   assert.equal(readFileSync(join(folder, 'frozen'), 'utf8'), 'asked\n');
 });
 
-test('an agent that does not answer must not be given anything to do, and be called so without asking qm', async () => {
+test('reports an unresponsive agent without sending it work or calling qm', async () => {
   agentAnswers = false;
   const { kind, message } = await failureOf(shell.run(vm, reads('true')));
   agentAnswers = true;
   assert.deepEqual([kind, message], ['unreachable', 'cannot reach vm 105 (web): QEMU guest agent is not running']);
 });
 
-test('one command that prints too much must not take the answers of the others with it', async () => {
+test('keeps the other results when one command prints too much', async () => {
   for (const guest of [container, vm]) {
     const answers = await shell.runAll(guest, [
       reads('echo', 'before'),
@@ -254,7 +254,7 @@ test('one command that prints too much must not take the answers of the others w
   }
 });
 
-test('where sudo does not allow the short way, the tools of Proxmox VE must be asked', async () => {
+test('falls back to the Proxmox VE tools when sudo denies direct access', async () => {
   const strict: Tool = (host, command) =>
     command.argv[0] === 'qm' || command.argv[0] === 'pct'
       ? long(host, command)

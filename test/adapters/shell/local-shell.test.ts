@@ -39,20 +39,20 @@ for (const code of [0, 1, 127, 255])
     assert.deepEqual({ ...answer, tookMs: 0 }, { exitCode: code, stdout: 'out\n', stderr: 'err\n', tookMs: 0 });
   });
 
-test('a missing program answers 127', async () => {
+test('a missing program exits 127', async () => {
   const answer = await shell.run(host, reads('proxroll-no-such-program'));
   assert.deepEqual([answer.exitCode, answer.stderr], [127, 'proxroll-no-such-program: not found\n']);
 });
 
-test('a file that cannot be executed answers 126', async () => {
+test('a file that is not executable exits 126', async () => {
   const file = join(folder, 'plain');
   writeFileSync(file, 'text', { mode: 0o600 });
   assert.equal((await shell.run(host, reads(file))).exitCode, 126);
 });
 
 test('arguments arrive as they were', async () => {
-  const nasty = ['', ' a ', "it's", '$HOME', '*', '\n', 'ü€𝄞'];
-  assert.deepEqual((await shell.run(host, reads('printf', '%s\\0', ...nasty))).stdout.split('\0').slice(0, -1), nasty);
+  const hostile = ['', ' a ', "it's", '$HOME', '*', '\n', 'ü€𝄞'];
+  assert.deepEqual((await shell.run(host, reads('printf', '%s\\0', ...hostile))).stdout.split('\0').slice(0, -1), hostile);
 });
 
 test('stdin arrives whole, and is empty unless given', async () => {
@@ -62,7 +62,7 @@ test('stdin arrives whole, and is empty unless given', async () => {
   assert.equal((await shell.run(host, { ...reads('cat'), stdin: '' })).stdout, '');
 });
 
-test('a command that does not read its stdin still answers', async () => {
+test('returns the result of a command that does not read stdin', async () => {
   assert.equal((await shell.run(host, { ...reads('true'), stdin: 'x'.repeat(4_000_000) })).exitCode, 0);
 });
 
@@ -80,12 +80,12 @@ test('the environment is ours alone: language C, no terminal, system programs', 
   ]);
 });
 
-test('a child leads a session of its own, so that a ^C in our terminal does not reach it', async () => {
+test('runs a child in its own session so that ^C does not reach it', async () => {
   const { stdout } = await shell.run(host, reads('ps', '-o', 'pid=,pgid=,sid=', '-C', 'ps'));
   assert.match(stdout, /^ *(\d+) +\1 +\1$/m);
 });
 
-test('more output than allowed is no answer, says so, and ends the command', async () => {
+test('stops a command that exceeds the output limit and reports it', async () => {
   const error = await noAnswer(shell.run(host, { ...reads('yes'), maxOutputBytes: 100_000 }));
   assert.match(error.message, /printed more than 100000 bytes/);
 });
@@ -94,11 +94,11 @@ test('output of exactly the allowed length is an answer', async () => {
   assert.equal((await shell.run(host, { ...reads('head', '-c', '1000', '/dev/zero'), maxOutputBytes: 1000 })).stdout.length, 1000);
 });
 
-test('a command that a signal ended gives no answer', async () => {
+test('gives no result for a command killed by a signal', async () => {
   assert.match((await noAnswer(shell.run(host, reads('sh', '-c', 'kill -KILL $$')))).message, /killed by SIGKILL/);
 });
 
-test('a deadline ends the command and all it started, also what does not end when asked', async () => {
+test('kills a command and its children at the deadline, even if they ignore the first signal', async () => {
   const pids = join(folder, 'pids');
   const script = `trap '' TERM; sleep 60 & echo $$ $! >${pids}; wait; while :; do sleep 60; done`;
   const error = await noAnswer(shell.run(host, { ...reads('sh', '-c', script), deadlineMs: 1_000 }));
@@ -110,10 +110,10 @@ test('a deadline ends the command and all it started, also what does not end whe
   assert.deepEqual(started.filter(isAlive), []);
 });
 
-test('a command that ends when asked is not killed', async () => {
-  const said = join(folder, 'said');
-  await noAnswer(shell.run(host, { ...reads('sh', '-c', `trap 'echo bye >${said}; exit' TERM; sleep 60 & wait`), deadlineMs: 1_000 }));
-  assert.equal(readFileSync(said, 'utf8'), 'bye\n');
+test('does not force-kill a command that exits on request', async () => {
+  const output = join(folder, 'said');
+  await noAnswer(shell.run(host, { ...reads('sh', '-c', `trap 'echo bye >${output}; exit' TERM; sleep 60 & wait`), deadlineMs: 1_000 }));
+  assert.equal(readFileSync(output, 'utf8'), 'bye\n');
 });
 
 test('a daemon that keeps the output open does not keep us waiting past the deadline', async () => {
@@ -123,7 +123,7 @@ test('a daemon that keeps the output open does not keep us waiting past the dead
   if (isAlive(daemon)) process.kill(daemon, 'SIGKILL');
 });
 
-test('a batch answers in order, and a failing, missing or killed command does not stop the others', async () => {
+test('returns batch results in order and continues after a failed, missing or killed command', async () => {
   const answers = await shell.runAll(host, [
     reads('echo', 'one'),
     reads('false'),
@@ -143,7 +143,7 @@ test('a batch answers in order, and a failing, missing or killed command does no
   );
 });
 
-test('a command that changes something, or wants stdin, is refused in a batch', async () => {
+test('rejects a batch command that changes something or needs stdin', async () => {
   await assert.rejects(shell.runAll(host, [{ argv: ['true'], deadlineMs: 1000, effect: 'changes' }]), TypeError);
   await assert.rejects(shell.runAll(host, [{ ...reads('cat'), stdin: 'x' }]), TypeError);
 });

@@ -36,12 +36,12 @@ test('answers are the same wherever the network cuts them', () => {
   for (let piece = 1; piece <= stdout.length; piece += 1) assert.deepEqual(answers(stdout, stderr, piece), expected, `pieces of ${piece}`);
 });
 
-test('an answer of which one output is not whole yet is not told', () => {
+test('withholds a result until both outputs are complete', () => {
   assert.deepEqual(answers(`${MARK} 0\nfour${MARK} 0\n`, `${MARK} 0\n`, 100), []);
   assert.deepEqual(answers(`${MARK} 0\nfour${MARK}`, `${MARK} 0\n${MARK} 0\n`, 100), []);
 });
 
-test('output of exactly the allowed length is an answer, and one byte more is none and takes no memory', () => {
+test('accepts output exactly at the limit, and rejects one more byte without buffering it', () => {
   for (const piece of [1, 7, 5000]) {
     const output = new CommandBatchOutputParser(MARK, three);
     const text = `${MARK} 0\n${'x'.repeat(1000)}${MARK} 0\n${'y'.repeat(1001)}${MARK} 0\n`;
@@ -53,7 +53,7 @@ test('output of exactly the allowed length is an answer, and one byte more is no
   }
 });
 
-test('a command that shows the processes of its host must not show what answers are told apart by', () => {
+test('keeps the result delimiter out of process listings', () => {
   const script = buildCommandBatchScript([reads('ps', '-ww', '-e', '-o', 'args'), reads('echo', 'last')], 'none');
   const { stdout, stderr } = spawnSync('sh', ['-c', script], { input: `${MARK}\n`, encoding: 'utf8' });
   const [processes, last] = answers(stdout, stderr, 1000, new CommandBatchOutputParser(MARK, [reads('ps'), reads('echo')]));
@@ -62,7 +62,7 @@ test('a command that shows the processes of its host must not show what answers 
   assert.equal(last?.stdout, 'last\n');
 });
 
-test('a command that outlives its deadline is ended where it runs, although nobody is there any more', () => {
+test('kills a command on its host at the deadline, even after the caller has gone', () => {
   const command = { ...reads('sh', '-c', 'sleep 40 & sleep 40; echo late'), deadlineMs: -4000 };
   const { stdout, stderr } = spawnSync('sh', ['-c', buildCommandBatchScript([command, reads('echo', 'next')], 'none')], {
     input: `${MARK}\n`,

@@ -81,7 +81,7 @@ describe('a network device over ssh', () => {
     ['another password', login, 'another one', 'login'],
   ];
   for (const [what, given, known, kind] of refusals)
-    test(`${what} must keep proxroll out, and no password may be told`, async () => {
+    test(`fails to log in with ${what}, without revealing a password`, async () => {
       await assert.rejects(
         shell(known).run(device(given), reboot),
         (error) => error instanceof ShellError && error.kind === kind && !error.message.includes(known),

@@ -37,7 +37,7 @@ describe('a guest that uses ssh', { skip: withoutSshd }, () => {
     await ssh.disconnect(guest());
   });
 
-  test('must not be entered before somebody has seen its host key, and the way there is named', async () => {
+  test('refuses to connect until the host key is trusted, and explains how to trust it', async () => {
     const refused = shell('').run(guest(), command);
     await assert.rejects(
       refused,

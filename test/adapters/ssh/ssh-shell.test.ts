@@ -54,23 +54,23 @@ describe('over ssh', { skip: withoutSshd }, () => {
     for (const server of servers) await server.remove();
   });
 
-  describe('one command', () => {
+  describe('a single command', () => {
     for (const code of [0, 1, 127, 255])
       test(`exit code ${code} is an answer`, async () => {
         const answer = await shell().run(sshd.host, reads('sh', '-c', `echo out; echo err >&2; exit ${code}`));
         assert.deepEqual({ ...answer, tookMs: 0 }, { exitCode: code, stdout: 'out\n', stderr: 'err\n', tookMs: 0 });
       });
-    test('a missing program answers 127', async () => {
+    test('a missing program exits 127', async () => {
       const answer = await shell().run(sshd.host, reads('proxroll-no-such-program', 'x'));
       assert.equal(answer.exitCode, 127);
       assert.match(answer.stderr, /proxroll-no-such-program.*not found/);
     });
-    test('arguments arrive as they were, whatever a shell would make of them', async () => {
-      const nasty = ['', ' a  b ', "it's", '"$HOME"', '`id`', '$(id)', '*', '-n', '\\', '\n', 'ü€𝄞', '!x', '# c', ';&|<>', 'a=b'];
-      const answer = await shell().run(sshd.host, reads('printf', '%s\\0', ...nasty));
-      assert.deepEqual(answer.stdout.split('\0').slice(0, -1), nasty);
+    test('passes arguments unchanged, including shell metacharacters', async () => {
+      const hostile = ['', ' a  b ', "it's", '"$HOME"', '`id`', '$(id)', '*', '-n', '\\', '\n', 'ü€𝄞', '!x', '# c', ';&|<>', 'a=b'];
+      const answer = await shell().run(sshd.host, reads('printf', '%s\\0', ...hostile));
+      assert.deepEqual(answer.stdout.split('\0').slice(0, -1), hostile);
     });
-    test('a word that a shell would do itself is a program here', async () => {
+    test('runs a shell builtin name as a program', async () => {
       assert.equal((await shell().run(sshd.host, reads('exit', '5'))).exitCode, 127);
       assert.equal((await shell().run(sshd.host, reads('A=b', 'true'))).exitCode, 127);
     });
@@ -82,7 +82,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     test('stdin is empty unless given', async () => {
       assert.equal((await shell().run(sshd.host, reads('cat'))).stdout, '');
     });
-    test('a command that does not read its stdin still answers', async () => {
+    test('returns the result of a command that does not read stdin', async () => {
       assert.equal((await shell().run(sshd.host, { ...reads('true'), stdin: 'x'.repeat(4_000_000) })).exitCode, 0);
     });
     test('output of 1 MiB arrives whole, on stdout and on stderr', async () => {
@@ -105,21 +105,21 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const { stdout } = await shell().run(sshd.host, reads('sh', '-c', 'echo $LC_ALL $TERM $PATH; pwd; tty'));
       assert.equal(stdout, 'C dumb /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n/\nnot a tty\n');
     });
-    test('more output than allowed is no answer, and says so', async () => {
+    test('reports an error when the output exceeds the limit', async () => {
       const wild = await failure('no-answer', shell().run(sshd.host, { ...reads('yes'), maxOutputBytes: 100_000 }));
       assert.match(wild.message, /^pve2: the command printed more than 100000 bytes \(while running `yes`\)$/);
     });
-    test('a command that a signal ended gives no answer', async () => {
+    test('gives no result for a command killed by a signal', async () => {
       assert.match((await failure('no-answer', shell().run(sshd.host, reads('sh', '-c', 'kill -KILL $$')))).message, /SIGKILL/);
     });
-    test('a deadline that passes is no answer, and the next command gets a new connection', async () => {
+    test('gives no result after a timeout and reconnects for the next command', async () => {
       const one = shell();
       const before = (await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout;
       const late = await failure('no-answer', one.run(sshd.host, bounded(200, 'sleep', '5')));
       assert.match(late.message, /^pve2: the command timed out \(while running `sleep 5`\)$/);
       assert.notEqual((await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout, before);
     });
-    test('a deadline takes no other command of that connection with it', async () => {
+    test('a timeout does not affect other commands on the connection', async () => {
       const one = shell();
       await one.run(sshd.host, reads('true'));
       const slow = one.run(sshd.host, reads('sh', '-c', 'sleep 0.6; echo whole'));
@@ -171,7 +171,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       assert.match(answers[2]?.stderr ?? '', /not found/);
       assert.equal(answers[3]?.stderr, 'no newline');
     });
-    test('output that looks like a frame, or is no text, or is large, does not confuse it', async () => {
+    test('handles output that is binary, large or resembles a frame', async () => {
       const answers = await shell().runAll(sshd.host, [
         reads('sh', '-c', 'printf "proxroll-0123456789abcdef 0 1 1\\n\\000\\377"'),
         reads('head', '-c', '1048577', '/dev/zero'),
@@ -193,7 +193,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const late = await failure('no-answer', shell().runAll(sshd.host, [reads('true'), bounded(200, 'sleep', '5'), reads('true')]));
       assert.deepEqual(late.argv, ['sleep', '5']);
     });
-    test('leaves nothing behind, also when nobody waits for its end', async () => {
+    test('cleans up even when the caller does not wait for it to finish', async () => {
       const one = shell();
       const pids = ['alone', 'batch'].map((name) => sshd.path(name));
       const [alone, batch] = pids.map((file) => bounded(3_000, 'sh', '-c', `echo $$ >${file}; exec sleep 50`));
@@ -203,7 +203,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await failure('no-answer', one.runAll(sshd.host, [reads('true'), batch, reads('true')]));
       for (const file of pids) await until(() => commandLine(Number(readFileSync(file, 'utf8'))) === '');
     });
-    test('a command that prints without end is ended, fills nothing there, and does not take the others with it', async () => {
+    test('stops a command with endless output without filling the host or affecting the others', async () => {
       const free = (): number => Number(/^MemAvailable: +(\d+)/m.exec(readFileSync('/proc/meminfo', 'utf8'))?.[1]);
       const before = free();
       const answers = await shell().runAll(sshd.host, [reads('echo', 'one'), reads('yes'), reads('echo', 'three')]);
@@ -220,7 +220,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     test('a command that changes something is refused', async () => {
       await assert.rejects(shell().runAll(sshd.host, [{ argv: ['reboot'], deadlineMs: 1, effect: 'changes' }]), TypeError);
     });
-    test('no commands are no answers', async () => {
+    test('returns no results for an empty batch', async () => {
       assert.deepEqual(await shell().runAll(sshd.host, []), []);
     });
   });
@@ -230,7 +230,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       sshd.write('other_hosts', `${lines.join('\n')}\n`);
       return { hostKeyFiles: sshd.knownFrom('other_hosts') };
     };
-    test('a host whose key is not written down is refused, and the message names the files and the way out', async () => {
+    test('rejects an unknown host key, naming the key files and the fix', async () => {
       const refused = await failure('host-key', shell({ hostKeyFiles: sshd.knownFrom('nothing', 'empty') }).run(sshd.host, reads('true')));
       assert.match(
         refused.message,
@@ -260,7 +260,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       execFileSync('ssh-keygen', ['-q', '-H', '-f', sshd.path('other_hosts')], { stdio: 'ignore' });
       assert.equal((await shell({ hostKeyFiles: sshd.knownFrom('other_hosts') }).run(sshd.host, reads('true'))).exitCode, 0);
     });
-    test("a node's own file alone counts when it exists", async () => {
+    test('uses only the key file of the node when it exists', async () => {
       mkdirSync(sshd.path('nodes/pve4'), { recursive: true });
       writeFileSync(sshd.path('nodes/pve4/ssh_known_hosts'), `pve4 ${sshd.publicKey('host-new')}\n`);
       sshd.write('four', `pve4 ${sshd.publicKey('host')}\n`);
@@ -278,11 +278,11 @@ describe('over ssh', { skip: withoutSshd }, () => {
   });
 
   describe('login', () => {
-    test('without any key file the message names where it looked', async () => {
+    test('lists the searched paths when there is no key file', async () => {
       const refused = await failure('login', shell({ keyFiles: [sshd.path('none')] }).run(sshd.host, reads('true')));
       assert.match(refused.message, /no usable SSH private key: .*none \(missing\)$/);
     });
-    test('a file that holds no private key is named with its reason', async () => {
+    test('names a file without a private key and gives the reason', async () => {
       const refused = await failure(
         'login',
         shell({ keyFiles: [sshd.path('user.pub'), sshd.path('sshd_config')] }).run(sshd.host, reads('true')),
@@ -305,15 +305,15 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
   });
 
-  describe('trouble on the way', () => {
-    test('a port where nobody listens is unreachable', async () => {
+  describe('connection failures', () => {
+    test('reports a closed port as unreachable', async () => {
       const refused = await failure('unreachable', shell({ port: await freePort() }).run(sshd.host, reads('true')));
       assert.match(refused.message, /^cannot reach pve2: SSH connection to 127\.0\.0\.1:\d+ refused$/);
     });
     test('a name that does not resolve is unreachable', async () => {
       await failure('unreachable', shell().run({ name: 'pve2', address: 'no-such-host.invalid', own: false }, reads('true')));
     });
-    test('a connection cut in mid command is no answer for each command on it, and the next command works', async () => {
+    test('fails every command on a dropped connection, and the next command works', async () => {
       const one = shell();
       await one.run(sshd.host, reads('true'));
       const marker = sshd.path('started');
@@ -325,7 +325,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await Promise.all(failures);
       assert.equal((await one.run(sshd.host, reads('echo', 'again'))).stdout, 'again\n');
     });
-    test('a batch cut in the middle is no answer', async () => {
+    test('gives no result for an interrupted batch', async () => {
       const own = await start();
       const one = own.shell();
       const call = failure('no-answer', one.runAll(own.host, [reads('true'), reads('touch', own.path('begun')), reads('sleep', '5')]));
@@ -333,7 +333,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       own.signal('SIGKILL', own.connections());
       await call;
     });
-    test('a kept connection that died while idle is replaced without a word', async () => {
+    test('silently replaces a cached connection that died while idle', async () => {
       const own = await start();
       const one = own.shell();
       await one.run(own.host, reads('true'));
@@ -365,7 +365,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       own.signal('SIGSTOP');
       assert.match((await call).message, /Keepalive timeout/);
     });
-    test('disconnect ends what is under way, and the next command connects anew', async () => {
+    test('aborts running commands on disconnect and reconnects for the next one', async () => {
       const one = shell();
       const call = failure('no-answer', one.run(sshd.host, reads('sh', '-c', `touch ${sshd.path('begun')}; sleep 5`)));
       await until(() => existsSync(sshd.path('begun')));
@@ -384,7 +384,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
   });
 
   describe('through sudo', { skip: existsSync('/usr/bin/sudo') ? false : 'sudo is not installed' }, () => {
-    test('a sudo that refuses is no answer of the command, alone or in a batch, and the message says which rule is missing', async () => {
+    test('reports a sudo denial with the missing rule, for a single command and a batch', async () => {
       const own = await start('ForceCommand exec sudo -n -u nobody /bin/sh -c "$SSH_ORIGINAL_COMMAND"');
       const one = own.shell({ elevation: 'sudo', user: 'root' });
       const refused = await failure('login', one.run(own.host, reads('stat', '/run/reboot-required')));

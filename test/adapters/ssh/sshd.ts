@@ -74,7 +74,7 @@ export class Sshd {
   }
 
   signal(signal: NodeJS.Signals, pids: readonly number[] = [this.pid, ...this.sessions()]): void {
-    for (const pid of pids) tell(pid, signal);
+    for (const pid of pids) sendSignal(pid, signal);
   }
 
   async stop(): Promise<void> {
@@ -146,7 +146,7 @@ function keys(): string {
 }
 
 /** Ignores a process that has already exited. */
-function tell(pid: number, signal: NodeJS.Signals): void {
+function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {

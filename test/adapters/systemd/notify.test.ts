@@ -15,7 +15,7 @@ const clock = createSystemClock();
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-notify-'));
 after(() => rmSync(folder, { recursive: true }));
 
-test('without a socket nobody is told', () => {
+test('sends nothing without a socket', () => {
   createSystemdStatusReporter({ socket: undefined, onFailure: (error) => assert.fail(error) })('x');
 });
 
@@ -43,8 +43,8 @@ test('reports only the first message that cannot be sent, and never throws', { s
 async function listening(socket: string): Promise<{ readonly heard: () => string; readonly end: () => Promise<unknown> }> {
   const listener = `socket(S, PF_UNIX, SOCK_DGRAM, 0); bind(S, sockaddr_un($ARGV[0])) or die; $| = 1; while (1) { recv(S, $b, 4096, 0); print "$b\\n"; }`;
   const perl = spawn('perl', ['-MSocket', '-e', listener, socket], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let heard = '';
-  perl.stdout.on('data', (chunk: Buffer) => (heard += chunk.toString()));
+  let received = '';
+  perl.stdout.on('data', (chunk: Buffer) => (received += chunk.toString()));
   await until(() => existsSync(socket));
   const end = (): Promise<unknown> => {
     const gone = once(perl, 'exit');
@@ -52,29 +52,29 @@ async function listening(socket: string): Promise<{ readonly heard: () => string
     // The listener must be gone before the next test counts processes.
     return gone;
   };
-  return { heard: () => heard, end };
+  return { heard: () => received, end };
 }
 
-test('systemd is told again and again that the process lives', { skip }, async () => {
+test('sends repeated watchdog pings to systemd', { skip }, async () => {
   const socket = join(folder, 'watchdog');
   const before = descendants(process.pid).length;
   const { heard, end } = await listening(socket);
   const stop = startWatchdogPings({ socket, onFailure: (error) => assert.fail(error) }, 500);
   await until(() => heard().split('WATCHDOG=1\n').length > 3);
   stop();
-  // A ping starts its process asynchronously, so wait until one more message has gone the whole way.
+  // A ping starts its process asynchronously, so wait until one more message has been delivered.
   await createSystemdNotifier({ socket, onFailure: (error) => assert.fail(error) })('WATCHDOG=1');
   await until(() => descendants(process.pid).length === before + 1);
   await end();
 });
 
-test('systemd is told the status as one line, and of a burst at least the last', { skip }, async () => {
+test('sends the status as one line, and always sends the last of a burst', { skip }, async () => {
   const socket = join(folder, 'notify');
   const before = descendants(process.pid).length;
   const { heard, end } = await listening(socket);
-  const tell = createSystemdStatusReporter({ socket, onFailure: (error) => assert.fail(error) });
-  tell('pve2: drain\nsecond line');
-  for (let n = 0; n < 20; n += 1) tell(`step ${n}`);
+  const report = createSystemdStatusReporter({ socket, onFailure: (error) => assert.fail(error) });
+  report('pve2: drain\nsecond line');
+  for (let n = 0; n < 20; n += 1) report(`step ${n}`);
   await until(() => heard().includes('step 19'));
   // systemd-notify sends a second message that waits for the reader (sd_notify_barrier(3)), so the listener has to stay until it exits.
   await until(() => descendants(process.pid).length === before + 1);

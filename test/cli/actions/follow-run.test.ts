@@ -66,24 +66,24 @@ async function follows({
   return { end: await clock.drive(following(), 3_600_000), atMs: clock.elapsed() };
 }
 
-test('the end of following must come within the half second between the order to reboot and the end of all sessions', async () => {
+test('stops following in the half second between the reboot command and the end of all sessions', async () => {
   const { end, atMs } = await follows({ told: atOwnReboot, states: [service('active')], orderedAtMs: 7300 });
   assert.equal(end.kind, 'ended');
   assert.ok(atMs >= 7300 && atMs < 7700, `after ${atMs} ms`);
 });
 
-test('a systemd that goes down with its node must be no error', async () => {
+test('does not report an error when systemd shuts down with its node', async () => {
   const { end } = await follows({ told: atOwnReboot, states: [service('active'), service('active'), closed] });
   assert.equal(end.kind, 'ended');
 });
 
-test('a systemd that is being replaced must be asked again, and its complaint told only when that lasts', async () => {
+test('retries while systemd re-executes, and reports only a persistent error', async () => {
   const { end } = await follows({ told: untilPaused, states: [service('active'), closed, closed, closed, service('inactive')] });
   assert.ok(end.kind === 'ended' && end.state.phase === 'paused');
   await assert.rejects(follows({ told: untilReboot, states: [service('active'), closed] }), /Connection closed/);
 });
 
-test('a service that is started again must be followed on, and one that stays away not', async () => {
+test('keeps following a service that restarts, and stops when it stays down', async () => {
   const restarts = [service('active'), service('inactive', 'Job=812\n'), service('failed'), service('active'), closed];
   await assert.rejects(follows({ told: untilReboot, states: restarts }), /Connection closed/);
   const { end, atMs } = await follows({ told: untilReboot, states: [service('active'), service('failed')] });
@@ -91,7 +91,7 @@ test('a service that is started again must be followed on, and one that stays aw
   assert.ok(atMs > 10_000);
 });
 
-test('who follows must be told to do so anew once another release writes the journal', async () => {
+test('asks the user to follow again once another release writes the journal', async () => {
   const resumed: TimedEvent = [210, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.9.0' }];
   const told = [...untilReboot, resumed];
   await assert.rejects(

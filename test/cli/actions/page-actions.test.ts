@@ -76,9 +76,9 @@ for (const [title, acl, denied] of [
     const digest = await lookedAt(service);
     service.commands.length = 0;
     const refused: string[] = [];
-    for (const wish of all) {
-      const answer = await service.wishes('plan' in wish ? { ...wish, plan: digest } : wish, acl, 'eve@pve');
-      if (refusal(answer) === 'eve@pve does not have permission for this action') refused.push(wish.wish);
+    for (const action of all) {
+      const answer = await service.wishes('plan' in action ? { ...action, plan: digest } : action, acl, 'eve@pve');
+      if (refusal(answer) === 'eve@pve does not have permission for this action') refused.push(action.wish);
     }
     assert.equal(refused.join(' '), denied);
     assert.deepEqual(
@@ -94,13 +94,13 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n' });
   const plan = await lookedAt(service);
   const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
-  const assertRefused = async (wish: WebUiAction) => {
+  const assertRefused = async (action: WebUiAction) => {
     for (const [acl, seen] of [
       [{ '/nodes/pve2': noAccess }, 'the action requires Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
       [{ '/vms/101': noAccess }, 'the action requires VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
       [{ '/vms/101': auditor }, 'the action requires VM.PowerMgmt, VM.Migrate on /vms/101'],
     ] as const)
-      assert.deepEqual(await service.wishes(wish, { ...allowed, ...acl }), {
+      assert.deepEqual(await service.wishes(action, { ...allowed, ...acl }), {
         refused: 'anna@pam does not have permission for this action',
         seen,
         next: 'ask an administrator',
@@ -136,7 +136,7 @@ test('passes the digest of the started plan on to the service', async () => {
   await service.ends();
 });
 
-test('a line that is no wish must be refused before anybody is asked', async () => {
+test('rejects an invalid action before checking the login', async () => {
   const page = {
     ...unusedPageHooks,
     readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
@@ -144,7 +144,7 @@ test('a line that is no wish must be refused before anybody is asked', async () 
   assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /the web UI sent an invalid request/);
 });
 
-test('a plan must be looked at, started and carried out in the name of who pressed', async () => {
+test('plans, starts and executes a run as the user who pressed the button', async () => {
   const service = await make('after_first_node: wait\nexcluded_nodes: [pve1]\n');
   const plan = await lookedAt(service);
   assert.deepEqual(await service.wishes({ wish: 'start', plan }), { said: 'The run is starting' });
@@ -167,11 +167,11 @@ test('a plan must be looked at, started and carried out in the name of who press
   await service.ends();
   assert.match(service.log, /run resumed by bob@pve: /);
   assert.doesNotMatch(service.log, /resumed by anna/);
-  for (const wish of [{ wish: 'resume', run, pausedAtMs } as const, { wish: 'pause', run } as const, { wish: 'cancel', run } as const])
-    assert.equal(refusal(await service.wishes(wish)), `run ${run} has already ended`);
+  for (const action of [{ wish: 'resume', run, pausedAtMs } as const, { wish: 'pause', run } as const, { wish: 'cancel', run } as const])
+    assert.equal(refusal(await service.wishes(action)), `run ${run} has already ended`);
 });
 
-test('a plan that is out of date must start nothing', async () => {
+test('starts nothing for an outdated plan', async () => {
   const service = await make();
   const plan = await lookedAt(service);
   await service.calls(['hold', 'pve3']);
@@ -181,7 +181,7 @@ test('a plan that is out of date must start nothing', async () => {
   assert.equal(service.log, '');
 });
 
-test('outside of the windows a plan for later must be fresh, and not start now', async () => {
+test('makes a fresh plan for later outside the maintenance windows, without starting it', async () => {
   const service = await make('windows: [wed 04:00-08:00]\n');
   const plan = await lookedAt(service);
   assert.ok(service.commands.some(({ command }) => command.argv.join(' ').includes('apt-get') && command.argv.includes('update')));
@@ -190,7 +190,7 @@ test('outside of the windows a plan for later must be fresh, and not start now',
   assert.equal(service.log, '');
 });
 
-test('a run must be paused between two nodes, and ended, by a tap', async () => {
+test('pauses a run between two nodes and stops it from the page', async () => {
   // A page action takes real time, and the run must not end in the meantime.
   const service = await make('{}', { pace: 200 });
   assert.deepEqual(await service.wishes({ wish: 'start', plan: await lookedAt(service) }), { said: 'The run is starting' });
@@ -211,7 +211,7 @@ test('a run must be paused between two nodes, and ended, by a tap', async () => 
   assert.match((await service.calls(['history', run])).out, /by anna@pam/);
 });
 
-test('an approved plan must be told with its name and the next start, and only one that was made here can be approved', async () => {
+test('shows an approved plan with its name and next start, and approves only plans made here', async () => {
   const service = await make('timer: approved-plans\n');
   const plan = await lookedAt(service);
   assert.match(refusal(await service.wishes({ wish: 'approve', plan: '0123456789ab' })), /nothing was approved: there is no plan/);
@@ -228,7 +228,7 @@ test('an approved plan must be told with its name and the next start, and only o
   assert.equal((await facts()).approved, undefined);
 });
 
-test('a hold must be put and ended in a name, told with those of nodes, and one written by hand must stay', async () => {
+test('sets and releases a hold as the user, lists it with node holds, and keeps a manual one', async () => {
   const service = await make();
   await service.wishes({ wish: 'hold' });
   await service.calls(['hold', 'pve2', '--reason', 'new disk']);
@@ -240,7 +240,7 @@ test('a hold must be put and ended in a name, told with those of nodes, and one 
     assert.match(refusal(await service.wishes({ wish })), /hold file was created manually, so it was not changed/);
 });
 
-test('what would happen if a node did not come back must be rehearsed without touching it', async () => {
+test('rehearses a node that does not come back without touching the node', async () => {
   const service = await make();
   const before = service.world.node('pve2').bootId;
   const answer = await service.wishes({ wish: 'what-if', node: 'pve2' });

@@ -44,7 +44,7 @@ async function node(
 
 const here = 'https://127.0.0.1:8016';
 
-test('the page must be turned on with its address, the line for the Notes and the rule of the firewall, and off again', async () => {
+test('enables the page with its address, Notes line and firewall rule, and disables it again', async () => {
   const { calls } = await node(
     { [here]: page, 'https://pve.example.org:8016': page },
     {
@@ -78,19 +78,19 @@ for (const [source, ipsets, localnet] of [
     );
   });
 
-test('an address at which nobody answers must be told, while the page stays on', async () => {
+test('reports an address that does not respond, and keeps the page enabled', async () => {
   const { out } = await (await node({ [here]: page }, { config: 'web_address: https://pve.example.org\n' })).calls('on');
   assert.match(out, /The page is on[^]*cannot reach the page at that address[^]*set web_address/);
 });
 
-for (const [what, services, refusal, said] of [
+for (const [what, services, refusal, output] of [
   ['a port that is taken', { [here]: page }, 'Job failed.', /could not be enabled[^]*Job failed[^]*port 8016/],
   ['a page that does not start', {}, '', /did not respond, so it was disabled again[^]*journalctl/],
 ] as const)
-  test(`${what} must be told, and leave nothing on`, async () => {
+  test(`reports ${what} and leaves nothing enabled`, async () => {
     const { calls, typed } = await node(services, { refusal });
     const { err, exit } = await calls('on');
     assert.equal(exit, 2);
-    assert.match(err, said);
+    assert.match(err, output);
     assert.deepEqual(typed, ['systemctl enable', 'systemctl disable', 'systemctl stop', 'find /var/lib/proxroll']);
   });

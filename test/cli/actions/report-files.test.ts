@@ -22,7 +22,7 @@ async function writtenOn(prepare: (disk: SimDisk) => void): Promise<{ readonly d
   return { disk, written: await clock.drive(work()) };
 }
 
-test('the report must lie in the folder of the run as text, data and page, without a secret', async () => {
+test('writes the report to the run folder as text, data and HTML, without secrets', async () => {
   const { disk, written } = await writtenOn(() => undefined);
   assert.deepEqual(written, { kind: 'written', path: `runs/${run}/report.html` });
   const texts = ['txt', 'json', 'html'].map((kind) => disk.files.get(`runs/${run}/report.${kind}`) ?? '');
@@ -32,7 +32,7 @@ test('the report must lie in the folder of the run as text, data and page, witho
   for (const text of texts) assert.doesNotMatch(text, /pve3/);
 });
 
-test('a report that cannot be written must change nothing about the run, and be told', async () => {
+test('warns about an unwritable report without affecting the run', async () => {
   const { written } = await writtenOn((disk) => (disk.freeBytes = 0));
   assert.equal(written.kind, 'failed');
 });

@@ -25,7 +25,7 @@ function alone(addresses: readonly string[]): NodeFacts {
   return rest;
 }
 
-function telling(
+function reporting(
   webAddress = 'auto',
   hasPage = false,
 ): { readonly clock: VirtualClock; readonly outward: RunListener; readonly told: NotificationMessage[] } {
@@ -43,10 +43,10 @@ function hears(outward: RunListener, events: readonly TimedEvent[]): RunState {
   return state;
 }
 
-const pauses = (told: readonly NotificationMessage[]) => told.filter(({ kind }) => kind === 'paused').map(formatPlainTextBody);
+const pauses = (reported: readonly NotificationMessage[]) => reported.filter(({ kind }) => kind === 'paused').map(formatPlainTextBody);
 
-test('the message about a pause must not call on loan what goes back as the run pauses', () => {
-  const { outward, told } = telling();
+test('omits temporary changes that are undone on pause from the pause notification', () => {
+  const { outward, told } = reporting();
   const state = hears(outward, pausedThen);
   outward.onEnd({ kind: 'paused', state });
   const [text = '', ...more] = pauses(told);
@@ -62,8 +62,8 @@ const linked: readonly [where: string, webAddress: string, nodes: readonly NodeF
   ['where the configuration says', 'https://pve.example.org', [node('pve1', { address: '192.0.2.11' })], 'https://pve.example.org'],
 ];
 for (const [where, webAddress, nodes, origin] of linked)
-  test(`links of messages must lead ${where}`, () => {
-    const { outward, told } = telling(webAddress);
+  test(`links in messages lead ${where}`, () => {
+    const { outward, told } = reporting(webAddress);
     outward.onClusterState(clusterState({ ownNode: 'pve1', nodes }));
     const state = hears(outward, pausedThen);
     outward.onEnd({ kind: 'paused', state });
@@ -73,14 +73,14 @@ for (const [where, webAddress, nodes, origin] of linked)
     ]);
   });
 
-test('a message must lead to the page first, where it is on, at the host name of Proxmox VE', () => {
-  const { outward, told } = telling('https://pve.example.org:8006', true);
+test('links to the page first when it is enabled, using the Proxmox VE host name', () => {
+  const { outward, told } = reporting('https://pve.example.org:8006', true);
   hears(outward, pausedThen);
   assert.deepEqual(told[0]?.links?.[0], { label: 'See the run', url: 'https://pve.example.org:8016/' });
 });
 
-test('a pause must be told within a minute, also while something does not go back', async () => {
-  const { clock, outward, told } = telling();
+test('notifies of a pause within a minute, even while an undo is stuck', async () => {
+  const { clock, outward, told } = reporting();
   const state = hears(outward, pausedThen.slice(0, -1));
   await clock.pass(60_000);
   assert.match(pauses(told).join(), /temporary change: pve2 is in HA maintenance/);
@@ -88,8 +88,8 @@ test('a pause must be told within a minute, also while something does not go bac
   assert.equal(pauses(told).length, 1);
 });
 
-test('whoever is told of starts that fail must hear that the timer met a run that waits, and why it waits', () => {
-  const { outward, told } = telling();
+test('notifies receivers of failed starts that the timer found a paused run, and why it is paused', () => {
+  const { outward, told } = reporting();
   outward.onOperatorNeeded(toRunState(untilPaused));
   const [message] = told;
   assert.equal(message?.kind, 'blocked');
@@ -100,8 +100,8 @@ test('whoever is told of starts that fail must hear that the timer met a run tha
   );
 });
 
-test('a pause must be told also where the service ends with an error after it', () => {
-  const { outward, told } = telling();
+test('notifies of a pause even when the service then exits with an error', () => {
+  const { outward, told } = reporting();
   hears(outward, pausedThen.slice(0, -1));
   outward.onError(new Error('no space left on device'));
   assert.deepEqual(

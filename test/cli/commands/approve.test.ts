@@ -17,7 +17,7 @@ async function cluster(config = ''): Promise<SimulatedProgram> {
   return service;
 }
 const isPatched = ({ world }: SimulatedProgram) => world.node('pve3').apt.pending.length === 0;
-const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+const toSingleLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 const anotherPackage = { name: 'nano', from: '8.4-1', to: '8.4-2' };
 
 async function approved(service: SimulatedProgram): Promise<void> {
@@ -28,14 +28,14 @@ async function approved(service: SimulatedProgram): Promise<void> {
   assert.equal(exit, Exit.ok);
 }
 
-test('without an approval the timer must start nothing, and say how to approve', async () => {
+test('starts no timer run without an approval, and explains how to approve', async () => {
   const service = await cluster();
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(inOneLine(service.log), /no plan is approved for the timer.*proxroll plan; then: proxroll approve [0-9a-f]{12}/);
+  assert.match(toSingleLine(service.log), /no plan is approved for the timer.*proxroll plan; then: proxroll approve [0-9a-f]{12}/);
 });
 
-test('an approved plan must be carried out once', async () => {
+test('runs an approved plan only once', async () => {
   const service = await cluster();
   await approved(service);
   await service.runs();
@@ -43,13 +43,13 @@ test('an approved plan must be carried out once', async () => {
   assert.equal([...service.disk.files.keys()].includes('approved.json'), false);
 });
 
-test('what was added since must be named, and wait', async () => {
+test('lists and defers work that was added after the approval', async () => {
   const service = await cluster();
   await approved(service);
   publishPackages(service.world.node('pve3'), [anotherPackage]);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(inOneLine(service.log), /has changed since plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
+  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
   await approved(service);
   await service.runs();
   assert.equal(isPatched(service), true);
@@ -72,10 +72,10 @@ test('moved_packages: go-on refuses a reboot that was not approved', async () =>
   apt.unseen.push(...pending);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(inOneLine(service.log), /has changed since plan \w+ was approved.*gone: pve3: steps: /);
+  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*gone: pve3: steps: /);
 });
 
-test('an approval must count for one run, wherever the first one was killed as it took it', async () => {
+test('uses an approval for one run only, wherever that run was killed while consuming it', async () => {
   for (let place = 1; place <= 12; place++) {
     const service = await cluster('moved_packages: go-on\n');
     await approved(service);
@@ -91,7 +91,7 @@ test('an approval must count for one run, wherever the first one was killed as i
   }
 });
 
-test('a plan must be approved from fresh package lists outside of the windows too', async () => {
+test('approves a plan from fresh package lists, also outside the maintenance windows', async () => {
   const service = await cluster('windows: [mon 04:00-08:00]\n');
   const refreshed = () => service.commands.some(({ command: { argv } }) => argv.includes('update'));
   const { err } = await service.calls(['approve', '--yes']);
@@ -102,14 +102,14 @@ test('a plan must be approved from fresh package lists outside of the windows to
   assert.equal(isPatched(service), true);
 });
 
-test('an approval that was taken back must not count', async () => {
+test('ignores a revoked approval', async () => {
   const service = await cluster();
   await approved(service);
   await service.calls(['approve', '--withdraw']);
   assert.equal(await service.runs(), Exit.blocked);
 });
 
-test('a plan that was never shown must not be approved', async () => {
+test('refuses to approve a plan that was never shown', async () => {
   const { exit, err } = await (await cluster()).calls(['approve', '0123456789ab']);
   assert.equal(exit, Exit.usage);
   assert.match(err, /there is no plan 0123456789ab on this node/);

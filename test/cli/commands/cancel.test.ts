@@ -18,7 +18,7 @@ async function pausedRun(): Promise<SimulatedProgram> {
   return service;
 }
 
-test('a paused run must be cancelled by the service, and told with who asked for it', async () => {
+test('cancels a paused run through the service and reports who requested it', async () => {
   const service = await pausedRun();
   service.caller = 'bob';
   const { exit, out } = await service.calls(['cancel']);
@@ -28,14 +28,14 @@ test('a paused run must be cancelled by the service, and told with who asked for
   assert.equal((await service.calls(['cancel'])).err, 'There is no unfinished run.\n');
 });
 
-test('whoever does not watch must be answered at once, and the service does the rest', async () => {
+test('returns immediately when not following, and lets the service finish', async () => {
   const service = await pausedRun();
   assert.match((await service.calls(['cancel', '--no-follow'])).out, /^The run is being cancelled/);
   await service.ends();
   assert.match(service.log, /run cancelled by alice/);
 });
 
-test('a wish to cancel must outlast a later one to pause, with the name of who had it first', async () => {
+test('keeps a cancel request and its first requester when a pause is requested later', async () => {
   const clock = new VirtualClock();
   const store = new SimDisk(clock).open();
   const work = async () => {
@@ -47,7 +47,7 @@ test('a wish to cancel must outlast a later one to pause, with the name of who h
   await clock.drive(work());
 });
 
-test('a wish to cancel must be carried on after a reboot, from the moment when the service is asked for it', async () => {
+test('continues a cancellation after a reboot, once it has been requested from the service', async () => {
   const marks: boolean[] = [];
   const service: SimulatedProgram = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },
@@ -69,7 +69,7 @@ test('a wish to cancel must be carried on after a reboot, from the moment when t
   assert.equal(service.disk.files.has('unfinished'), false);
 });
 
-test('the next run must not be cancelled for the one before', async () => {
+test('does not apply a cancel request to the next run', async () => {
   const service = await pausedRun();
   await service.calls(['cancel']);
   await service.calls(['run', '--yes']);

@@ -49,7 +49,7 @@ async function checked(text: string, files: Readonly<Record<string, string>>) {
   return { exit, lines: out.trimEnd().split('\n') };
 }
 
-test('on a node each name that nobody has must be a problem with its line', async () => {
+test('reports each unknown name with its line number when run on a node', async () => {
   const { exit, lines } = await checked(named, cluster);
   assert.deepEqual(
     lines.map((line) => line.replace(`${configFile}:`, '')),
@@ -68,20 +68,20 @@ test('on a node each name that nobody has must be a problem with its line', asyn
   assert.equal(exit, 2);
 });
 
-test('a tag that no guest has may be right, and must be told all the same', async () => {
+test('warns about a tag that no guest has, without rejecting it', async () => {
   const { exit, lines } = await checked('guests: { patch_tags: [auto] }\n', cluster);
   assert.equal(exit, 0);
   assert.deepEqual(lines.slice(-1), [`${configFile}:1:24: guests.patch_tags: no guest has the tag auto`]);
 });
 
-test('elsewhere than on a node it must be said that nodes and guests were not checked', async () => {
+test('notes that nodes and guests were not checked when not run on a node', async () => {
   const { exit, lines } = await checked(named, {});
   assert.equal(exit, 0);
   assert.equal(lines[0], 'The configuration is valid:');
   assert.equal(lines.at(-1), `${configFile} refers to nodes, guests or tags: run this command as root on a node to check that they exist`);
 });
 
-test('a node that has not heard of its cluster must take no name for a wrong one', async () => {
+test('reports no unknown names when the node has no cluster information', async () => {
   const lone = { ...cluster, '/etc/pve/.members': '{"nodename": "pve1"}' };
   const { exit } = await checked('excluded_nodes: [pve2]\n', { ...lone, '/etc/pve/corosync.conf': 'totem {}' });
   assert.equal(exit, 0);

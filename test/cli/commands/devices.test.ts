@@ -30,7 +30,7 @@ function service(devices: string): Promise<SimulatedProgram> {
   return SimulatedProgram.make({ world, ownNode: 'pve1', config: network(devices) });
 }
 
-test('devices must be listed with their firmware, and with lines that can be pasted as they are', async () => {
+test('lists devices with their firmware and ready-to-paste configuration lines', async () => {
   const { out, exit } = await (await service(`{ '${mac}': core }`)).calls(['devices']);
   assert.equal(exit, Exit.ok);
   assert.match(out, /^ *core +switch +- +7\.1\.26\.15869 +7\.2\.120\.16300 +40 d +yes$/m);
@@ -40,13 +40,13 @@ test('devices must be listed with their firmware, and with lines that can be pas
   assert.doesNotMatch(pasted, new RegExp(mac));
 });
 
-test('devices of a controller that there is not must be refused with those that there are', async () => {
+test('rejects an unknown controller and lists the known ones', async () => {
   assert.match((await (await service('{}')).calls(['devices', 'other'])).err, /no UniFi controller other[^]*known: network/);
   const none = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config: '# nothing' });
   assert.match((await none.calls(['devices'])).err, /no UniFi controller in the configuration[^]*kind: unifi/);
 });
 
-test('what waits for devices must be told between runs, and be gone after one', async () => {
+test('shows pending device updates between runs and clears them after a run', async () => {
   const one = await service(`{ '${attic}': attic }`);
   const labels = '\\{stage="unifi",machine="attic",cluster="\\w+"\\}';
   assert.match((await one.calls(['metrics'])).out, new RegExp(`^proxroll_machine_packages_pending${labels} 1$`, 'm'));
@@ -67,7 +67,7 @@ after(async () => {
   await rm(folder, { recursive: true });
 });
 
-test('the certificate of a controller must be accepted by a person, or by its fingerprint', async () => {
+test('trusts a controller certificate only after confirmation or by fingerprint', async () => {
   const machines = { network: { kind: 'unifi', host: '127.0.0.1', port: server.port, key: { env: 'KEY' } } };
   const config = configSchema.parse({ machines });
   const environment = { readConfig: () => Promise.resolve({ config }), machineKeys: () => Promise.resolve(createMachineKeyStore(folder)) };

@@ -6,24 +6,24 @@ import { pauseCodes } from '../../../src/model/run/pause.ts';
 import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
 import { runFakeCli } from '../fake-environment.ts';
 
-test('every code of a check, a pause and an exit must be explained, and none may mean two things', async () => {
+test('explains every check, pause and exit code, each with a single meaning', async () => {
   // `approval` is not a preflight check, because the timer requires it before the checks run.
   const codes = ['approval', ...preflightChecks.map(([word]) => word), ...pauseCodes, ...Object.values(Exit).map(String)];
   assert.deepEqual([...getProblemExplanationsByCode().keys()].sort(), codes.sort());
 });
 
-test('explain must say what a code means and how to fix it', async () => {
+test('explain describes a code and how to fix it', async () => {
   const { exit, out } = await runFakeCli(['explain', 'root-space']);
   assert.equal(exit, 0);
   assert.match(out, /^Usage of the root file system exceeds limits\.root_used_percent\.[^]*\n\nfix: Free up space/);
 });
 
-test('explain without a code must list all of them', async () => {
+test('explain lists all codes when none is given', async () => {
   const { out } = await runFakeCli(['explain']);
   for (const code of getProblemExplanationsByCode().keys()) assert.match(out, new RegExp(`^${code} `, 'm'));
 });
 
-test('explain must name the code that was meant', async () => {
+test('explain suggests the closest code', async () => {
   const { exit, err } = await runFakeCli(['explain', 'rootspace']);
   assert.equal(exit, Exit.usage);
   assert.match(err, /there is no code rootspace\n.*proxroll explain root-space/);

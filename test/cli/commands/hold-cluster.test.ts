@@ -8,7 +8,7 @@ import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const path = '/etc/proxroll/maintenance';
-const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+const toSingleLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 
 async function cluster(): Promise<SimulatedProgram> {
   const service = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config: '{}' });
@@ -17,19 +17,19 @@ async function cluster(): Promise<SimulatedProgram> {
 }
 const isPatched = ({ world }: SimulatedProgram) => world.node('pve2').apt.pending.length === 0;
 
-test('what a person wrote by hand must hold, and be told with its reason, its end and how to lift it', async () => {
+test('honours a manually written hold and shows its reason, expiry and how to release it', async () => {
   const service = await cluster();
   service.world.node('pve1').files.set(path, 'new switches\nuntil: 2099-01-01\n');
   assert.equal(await service.runs(['run', '--service']), Exit.ok);
   assert.equal(isPatched(service), false);
   for (const command of ['check', 'plan', 'status']) {
     const { exit, out } = await service.calls([command]);
-    assert.match(inOneLine(out), /the cluster is on hold.*new switches, until: 2099-01-01.*proxroll unhold --cluster/, command);
+    assert.match(toSingleLine(out), /the cluster is on hold.*new switches, until: 2099-01-01.*proxroll unhold --cluster/, command);
     assert.equal(exit, Exit.ok, command);
   }
 });
 
-test('hold --cluster must do the same, until unhold --cluster', async () => {
+test('hold --cluster has the same effect until unhold --cluster', async () => {
   const service = await cluster();
   assert.equal((await service.calls(['hold', '--cluster', '--reason', 'new switches'])).exit, Exit.ok);
   await service.runs(['run', '--service']);
@@ -39,7 +39,7 @@ test('hold --cluster must do the same, until unhold --cluster', async () => {
   assert.equal(isPatched(service), true);
 });
 
-test('a person may start a run all the same', async () => {
+test('still allows a manual run', async () => {
   const service = await cluster();
   service.world.node('pve1').files.set(path, '');
   service.startedByTimer = false;
@@ -47,7 +47,7 @@ test('a person may start a run all the same', async () => {
   assert.equal(isPatched(service), true);
 });
 
-test('a file that cannot be read must hold as well', async () => {
+test('treats an unreadable file as a hold', async () => {
   const { clock } = await cluster();
   const stderr = `head: error reading '${path}': Is a directory\n`;
   const shell: Shell = {

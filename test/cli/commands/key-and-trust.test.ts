@@ -47,7 +47,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     }
   };
 
-  test('must get a key that is made once, for nobody else to read, and the command that lets it in', async () => {
+  test('creates a private key once and prints the command that authorises it', async () => {
     const first = await proxroll(['key']);
     assert.match(first.out, /^ssh-ed25519 \S+ proxroll@\S+\n$/);
     assert.match(first.err, new RegExp(`ssh-copy-id -i ${sshd.path('keys')}/id_ed25519.pub ${sshd.user}@127.0.0.1`));

@@ -16,7 +16,7 @@ interface Told {
 }
 
 async function cluster(config = '', startsInHours = 24): Promise<Told> {
-  const told: NotificationMessage[] = [];
+  const received: NotificationMessage[] = [];
   const service = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
@@ -25,13 +25,13 @@ async function cluster(config = '', startsInHours = 24): Promise<Told> {
   });
   service.caller = 'alice';
   service.nextStartMs = service.clock.now() + startsInHours * hourMs;
-  service.onTold = (_, message) => void told.push(message);
+  service.onTold = (_, message) => void received.push(message);
   return {
     service,
     look: async () => {
       const { exit, out, err } = await service.calls(['notify', 'plan']);
       assert.equal(exit, Exit.ok, err);
-      return { said: out, messages: told.splice(0) };
+      return { said: out, messages: received.splice(0) };
     },
   };
 }
@@ -40,7 +40,7 @@ const text = ([message]: readonly NotificationMessage[]) =>
   message === undefined ? '' : `${formatNotificationSubject(message)}\n${formatPlainTextBody(message)}`;
 const lines = ([message]: readonly NotificationMessage[]) => message?.facts.length ?? 0;
 
-test('the plan must be told a day before its run, in a few lines, and once for each date', async () => {
+test('sends a short plan a day before its run, once per date', async () => {
   const { service, look } = await cluster();
   const { messages } = await look();
   assert.equal(
@@ -71,25 +71,25 @@ const silent: readonly [why: string, config: string, change: (service: Simulated
   ['the cluster is on hold', '', (service) => service.calls(['hold', '--cluster', '--until', '2026-03-03']), /on hold/],
   ['nothing is to be done', '', (service) => service.runs(), /nothing to do/],
 ];
-for (const [why, config, change, said] of silent)
-  test(`nobody must be told when ${why}`, async () => {
+for (const [why, config, change, output] of silent)
+  test(`sends no notification when ${why}`, async () => {
     const { service, look } = await cluster(config, 23);
     await change(service);
     const { said: answer, messages } = await look();
-    assert.match(answer, said);
+    assert.match(answer, output);
     assert.deepEqual(
       messages.filter(({ kind }) => kind === 'planned'),
       [],
     );
   });
 
-test('a hold that ends before the run must not keep its plan from being told', async () => {
+test('sends the plan when a hold expires before the run', async () => {
   const { service, look } = await cluster();
   await service.calls(['hold', '--cluster', '--until', '2026-03-02']);
   assert.equal((await look()).messages.length, 1);
 });
 
-test('with timer: approved-plans the command in the message must approve the very plan, and then a few words must do', async () => {
+test('with timer: approved-plans, includes a command that approves this plan, and is brief once approved', async () => {
   const { service, look } = await cluster('timer: approved-plans\n');
   const { messages } = await look();
   assert.match(text(messages), /^approval needed before Mon 04:00: 3 nodes/);
@@ -110,7 +110,7 @@ to skip it: proxroll hold --cluster --until 2026-03-04`,
   assert.equal(service.world.node('pve3').apt.pending.length, 0);
 });
 
-test('what has changed since the approval must be the news', async () => {
+test('highlights what has changed since the approval', async () => {
   const { service, look } = await cluster('timer: approved-plans\n');
   const { out } = await service.calls(['plan']);
   await service.calls(['approve', /--plan (\w+)/.exec(out)?.[1] ?? '']);
@@ -123,7 +123,7 @@ test('what has changed since the approval must be the news', async () => {
   assert.equal(messages[0]?.severity, 'warning');
 });
 
-test('what keeps the run from starting must be told, and a window that is closed only now must not', async () => {
+test('reports blockers, but not a maintenance window that is closed only for now', async () => {
   const open = await cluster('windows: [mon 04:00-08:00]\n');
   assert.match(text((await open.look()).messages), /^planned for Mon/);
   const closed = await cluster('windows: [tue 04:00-08:00]\n');
@@ -132,7 +132,7 @@ test('what keeps the run from starting must be told, and a window that is closed
   assert.equal(lines(messages), 5);
 });
 
-test('a run that waits for somebody must be told as what is in the way, with how to continue it', async () => {
+test('reports a paused run as a blocker and explains how to resume it', async () => {
   const { service, look } = await cluster('after_first_node: wait\n');
   await service.runs();
   const { messages } = await look();

@@ -41,7 +41,7 @@ function setting(read: Partial<ResolvedSecrets>, answer: () => HttpResponse): Fa
     http: { send: () => new Promise((resolve) => resolve(answer())) },
     mail: { send: () => Promise.reject(new Error('no mail')), probe: () => Promise.reject(new Error('no mail')) },
   };
-  const telling = createNotificationReceiverSet(
+  const reporting = createNotificationReceiverSet(
     { receivers: [phone, own], secrets: [secret], logins: {}, problems: [], ...read },
     post,
     'pve1',
@@ -49,31 +49,31 @@ function setting(read: Partial<ResolvedSecrets>, answer: () => HttpResponse): Fa
   return {
     environment: {
       readConfig,
-      loadReceivers: () => Promise.resolve(telling),
+      loadReceivers: () => Promise.resolve(reporting),
     },
   };
 }
 
 const fine = (): HttpResponse => ({ status: 200, headers: {}, body: '{}' });
 
-test('notify test must say how each receiver took it and exit 0 when all did', async () => {
+test('notify test reports the result for each receiver and exits 0 when all succeed', async () => {
   const { exit, out } = await runFakeCli(['notify', 'test'], setting({}, fine));
   assert.equal(out, 'phone (ntfy): message sent\nown (gotify): message sent\n');
   assert.equal(exit, 0);
 });
 
-test('notify test must tell only those named', async () => {
+test('notify test sends only to the named receivers', async () => {
   const { out } = await runFakeCli(['notify', 'test', 'own'], setting({}, fine));
   assert.equal(out, 'own (gotify): message sent\n');
 });
 
-test('notify test must refuse a name that no receiver has', async () => {
+test('notify test rejects an unknown receiver name', async () => {
   const { exit, err } = await runFakeCli(['notify', 'test', 'fone'], setting({}, fine));
   assert.equal(exit, 2);
   assert.match(err, /no receiver fone\n {4}seen: configured receivers: phone, own\n {4}next: /);
 });
 
-test('notify test must fail when one was not told, with the reason and without its secret', async () => {
+test('notify test fails when a delivery fails, giving the reason but not the secret', async () => {
   const echo = (): HttpResponse => ({ status: 403, headers: {}, body: JSON.stringify({ error: `${secret} is not allowed here` }) });
   const { exit, out } = await runFakeCli(['notify', 'test', '--json'], setting({}, echo));
   assert.equal(exit, 2);
@@ -81,7 +81,7 @@ test('notify test must fail when one was not told, with the reason and without i
   assert.deepEqual(results[0], { receiver: 'phone', kind: 'ntfy', delivered: false, why: 'answered 403: [secret] is not allowed here' });
 });
 
-test('config check must name a missing secret and a receiver that cannot be reached, with their lines', async () => {
+test('config check reports a missing secret and an unreachable receiver with line numbers', async () => {
   const { exit, out } = await runFakeCli(
     ['config', 'check'],
     setting(
@@ -100,7 +100,7 @@ test('config check must name a missing secret and a receiver that cannot be reac
   );
 });
 
-test('config check must be content with receivers that answer', async () => {
+test('config check accepts reachable receivers', async () => {
   const { exit, out } = await runFakeCli(['config', 'check'], setting({}, fine));
   assert.match(out, /^The configuration is valid:\n/);
   assert.equal(exit, 0);

@@ -29,9 +29,9 @@ function insideOf({ world }: SimulatedProgram) {
 }
 
 const digestIn = (text: string) => / --plan ([0-9a-f]{12})/.exec(text)?.[1] ?? '';
-const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+const toSingleLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 
-test('the command that plan prints must do all that is pending, also what old lists do not know', async () => {
+test('the command that plan prints installs all pending updates, even those missing from stale lists', async () => {
   const service = await cluster();
   const { out, err } = await service.calls(['plan']);
   assert.equal(err, 'Refreshing the package lists of 4 machines …\n');
@@ -40,33 +40,33 @@ test('the command that plan prints must do all that is pending, also what old li
   assert.deepEqual(insideOf(service).apt.pending, []);
 });
 
-test('a plan that is out of date must be refused before anything is started, with what is new and the command for it', async () => {
+test('rejects an outdated plan before starting, and shows what is new and the command to run it', async () => {
   const service = await cluster();
   const shown = digestIn((await service.calls(['plan', '--stage', 'guests'])).out);
   publishPackages(insideOf(service), [valkey]);
   const refused = await service.calls(['run', '--stage', 'guests', '--plan', shown]);
   assert.equal(refused.exit, Exit.blocked);
-  assert.match(inOneLine(refused.err), /nothing was started seen: .*new: ct 110 \(web\): valkey from 8\.1\.1-1 to 8\.1\.1-2/);
-  assert.match(inOneLine(refused.err), /shown above; to run it: proxroll run --stage guests --plan [0-9a-f]{12} $/);
+  assert.match(toSingleLine(refused.err), /nothing was started seen: .*new: ct 110 \(web\): valkey from 8\.1\.1-1 to 8\.1\.1-2/);
+  assert.match(toSingleLine(refused.err), /shown above; to run it: proxroll run --stage guests --plan [0-9a-f]{12} $/);
   const json = await service.calls(['run', '--stage', 'guests', '--plan', shown, '--json']);
-  assert.deepEqual([json.exit, (JSON.parse(json.out) as { digest: string }).digest], [Exit.blocked, digestIn(inOneLine(refused.err))]);
-  assert.equal(await service.runs(['run', '--service', '--stage', 'guests', '--plan', digestIn(inOneLine(refused.err))]), Exit.ok);
+  assert.deepEqual([json.exit, (JSON.parse(json.out) as { digest: string }).digest], [Exit.blocked, digestIn(toSingleLine(refused.err))]);
+  assert.equal(await service.runs(['run', '--service', '--stage', 'guests', '--plan', digestIn(toSingleLine(refused.err))]), Exit.ok);
   assert.deepEqual(insideOf(service).apt.pending, []);
 });
 
-test('a guest whose lists cannot be refreshed must be named with what apt complains about, and keep no approved run from its end', async () => {
+test('reports the apt error of a guest that cannot refresh its lists, and still finishes an approved run', async () => {
   const service = await cluster();
   insideOf(service).apt.listsLockedBy = { pid: 812, program: 'apt-get' };
   const { exit, out } = await service.calls(['plan']);
   assert.equal(exit, Exit.ok);
-  assert.match(inOneLine(out), /ct 110 \(web\) could not be refreshed.*It is held by process 812/);
+  assert.match(toSingleLine(out), /ct 110 \(web\) could not be refreshed.*It is held by process 812/);
   assert.equal(await service.runs(['run', '--service', '--plan', digestIn(out)]), Exit.ok);
 });
 
-test('a node whose lists cannot be refreshed must keep a run from starting, as it would pause there', async () => {
+test('blocks a run when a node cannot refresh its package lists', async () => {
   const service = await cluster();
   service.world.node('pve3').apt.brokenRepositories.set('http://download.proxmox.com/debian/pve', 'Could not resolve the host');
   const { exit, out } = await service.calls(['plan']);
   assert.equal(exit, Exit.blocked);
-  assert.match(inOneLine(out), /blocker the package lists of pve3 could not be refreshed/);
+  assert.match(toSingleLine(out), /blocker the package lists of pve3 could not be refreshed/);
 });

@@ -26,7 +26,7 @@ function file(text: string): FakeCliOptions {
   return { columns: 100, environment: { readText: () => Promise.resolve(text) } };
 }
 
-test('a rehearsal must look at the cluster once, and end with how a run would end', async () => {
+test('reads the cluster once and ends with the predicted outcome', async () => {
   const { out, err, exit, asked } = await runFakeCli(['rehearse'], cluster(threeNodeWorld));
   assert.match(out, /^rehearsal of prod on a simulated copy taken at /);
   assert.match(out, /\n {22}while pve3 is down: 2 votes are left, 2 needed; least free memory 46 GiB on pve2\n/);
@@ -56,7 +56,7 @@ const exits: readonly (readonly [argv: string, setting: FakeCliOptions, exit: nu
   ['rehearse --scenario x.yaml --save y.yaml', file(scenario), 2],
 ];
 for (const [argv, setting, exit] of exits)
-  test(`'proxroll ${argv.replaceAll('\u00a0', ' ')}' must exit ${exit}`, async () => {
+  test(`'proxroll ${argv.replaceAll('\u00a0', ' ')}' exits ${exit}`, async () => {
     const called = await runFakeCli(
       argv.split(' ').map((word) => word.replaceAll('\u00a0', ' ')),
       setting,
@@ -64,24 +64,24 @@ for (const [argv, setting, exit] of exits)
     assert.equal(called.exit, exit, called.out + called.err);
   });
 
-test('a scenario must be rehearsed without a cluster', async () => {
+test('rehearses a scenario without a cluster', async () => {
   const { out, asked } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], { ...file(scenario), actions: {} });
   assert.match(out, /^rehearsal of a scenario on prod\n\nT\+00:00:0\d {2}proxroll {2}run /);
   assert.deepEqual(asked, []);
 });
 
-test('a scenario with an unknown key must be refused with file and line', async () => {
+test('rejects an unknown scenario key with the file and line', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`${scenario}wrold: x\n`));
   assert.match(err, /x\.yaml is not a valid scenario/);
   assert.match(err, /x\.yaml:6: unknown key: wrold/);
 });
 
-test('a scenario that was copied with its Markdown fence must be refused for that alone', async () => {
+test('reports only the Markdown fence when a scenario was copied with one', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`\`\`\`yaml\n${scenario}\`\`\`\n`));
   assert.match(err.replaceAll(/\s+/g, ' '), /seen: x\.yaml:1: a Markdown fence \(```\) is not part of the file: [^;]* next:/);
 });
 
-test('the configuration in a scenario must be read as its own file is', async () => {
+test('parses the configuration in a scenario like a configuration file', async () => {
   const { out } = await runFakeCli(
     ['rehearse', '--scenario', 'x.yaml'],
     file(`${scenario}config: { excluded_nodes: pve3, return_guests: no }\n`),
@@ -89,7 +89,7 @@ test('the configuration in a scenario must be read as its own file is', async ()
   assert.match(out, /not planned: pve3 \(excluded by excluded_nodes\)/);
 });
 
-test('every single fault of a scenario must end with a command that names its file', async () => {
+test('ends each single fault of a scenario with a command that names its file', async () => {
   const { out } = await runFakeCli(
     ['rehearse', '--scenario', 'x.yaml', '--every-single-fault'],
     file('intent: It must finish\nworld: lone-node\nconfig: { guests: { default: shutdown } }\nexpect: { run: finished }\n'),
@@ -97,14 +97,14 @@ test('every single fault of a scenario must end with a command that names its fi
   assert.match(out, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail/m);
 });
 
-test('a file that is no scenario at all must be refused in a few lines', async () => {
+test('rejects a file that is not a scenario with a short message', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.md'], file(`${'a: b: c\n'.repeat(30)}`));
   assert.match(err, /x\.md is not a valid scenario/);
   assert.match(err, /;\s+and\s+\d+\s+more/);
   assert.ok(err.split('\n').length < 12, err);
 });
 
-test('a scenario file that is not there must be refused by its name', async () => {
+test('names a missing scenario file', async () => {
   const missing = Object.assign(new Error('ENOENT'), { code: 'ENOENT' });
   const { err, exit } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], {
     environment: { readText: () => Promise.reject(missing) },
@@ -113,7 +113,7 @@ test('a scenario file that is not there must be refused by its name', async () =
   assert.equal(exit, 2);
 });
 
-test('a saved rehearsal must be a file that can be rehearsed again', async () => {
+test('saves a rehearsal as a file that can be rehearsed again', async () => {
   const files = new Map<string, string>();
   const saving: FakeCliOptions = {
     ...cluster(threeNodeWorld),
@@ -136,7 +136,7 @@ test('a saved rehearsal must be a file that can be rehearsed again', async () =>
   assert.equal((await runFakeCli(['rehearse', '--save', 'kept.yaml'], saving)).exit, 0);
 });
 
-test('a rehearsal that cannot be saved must have been told, and name the file', async () => {
+test('still prints a rehearsal that cannot be saved, and names the file', async () => {
   const missing = Object.assign(new Error('ENOENT: no such file or directory'), { code: 'ENOENT', path: '/no/y.yaml' });
   const { actions = {} } = cluster(threeNodeWorld);
   const { out, err, exit } = await runFakeCli(['rehearse', '--save', '/no/y.yaml'], {
@@ -148,7 +148,7 @@ test('a rehearsal that cannot be saved must have been told, and name the file', 
   assert.equal(exit, 2);
 });
 
-test('a rehearsal must not be saved over a file that is none, and say so before it looks at anything', async () => {
+test('refuses to save a rehearsal over an unrelated file, before reading the cluster', async () => {
   const { err, exit, asked } = await runFakeCli(['rehearse', '--save', 'config.yaml'], {
     ...cluster(threeNodeWorld),
     ...file('drain: always\n'),
@@ -157,14 +157,14 @@ test('a rehearsal must not be saved over a file that is none, and say so before 
   assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
 });
 
-test('a rehearsal as JSON must tell the end, the margins and what is not simulated', async () => {
+test('includes the outcome, the margins and what is not simulated in the JSON', async () => {
   const { out, exit } = await runFakeCli(['rehearse', '--json', '--fail', 'pve2 never-returns'], cluster(threeNodeWorld));
   const json = JSON.parse(out) as { end: { code: string }; margins: { node: string }[]; missing: string[] };
   assert.deepEqual([json.end.code, json.margins.map((margin) => margin.node), exit], ['reboot.deadline', ['pve3', 'pve2'], 4]);
   assert.ok(json.missing.length > 0);
 });
 
-test('whoever waits long must be told how far a rehearsal is and how long it will take, and an answer that comes soon stands alone', async () => {
+test('shows progress and remaining time only for a slow rehearsal', async () => {
   const slowly = (stepMs: number): FakeCliOptions => {
     let elapsedMs = 0;
     const clock = { now: () => 1_770_000_000_000, elapsed: () => (elapsedMs += stepMs), sleep: () => Promise.resolve() };
@@ -179,13 +179,13 @@ test('whoever waits long must be told how far a rehearsal is and how long it wil
   assert.match(err, /^\d+ of \d+ single faults tried, about .* left$/m);
 });
 
-test('the time that planning a large cluster takes must not be reckoned for each of its nodes', () => {
-  let [nowMs, told] = [0, ''];
+test('does not count the planning time of a large cluster once per node', () => {
+  let [nowMs, reported] = [0, ''];
   const clock = { now: () => 0, elapsed: () => nowMs, sleep: () => Promise.resolve() };
   const err = {
     isTerminal: false,
     colour: false,
-    write: (text: string) => void (told += text),
+    write: (text: string) => void (reported += text),
     columns: () => 80,
     rows: () => 24,
     onResize: () => () => undefined,
@@ -199,7 +199,7 @@ test('the time that planning a large cluster takes must not be reckoned for each
     nowMs = atMs;
     progress.update({ of: 'nodes', done: 0, all: 32, share });
   }
-  assert.equal(told, '0 of 32 nodes rehearsed, about 1 min 39 s left\n');
+  assert.equal(reported, '0 of 32 nodes rehearsed, about 1 min 39 s left\n');
 });
 
 const parts: readonly (readonly [part: RehearsalProgress, tookMs: number, text: string])[] = [
@@ -208,4 +208,4 @@ const parts: readonly (readonly [part: RehearsalProgress, tookMs: number, text: 
   [{ of: 'faults', done: 20, all: 80, share: 0.25 }, 10_000, '20 of 80 single faults tried, about 30 s left'],
 ];
 for (const [part, tookMs, text] of parts)
-  test(`progress must say '${text}'`, () => assert.equal(formatRehearsalProgress(part, tookMs), text));
+  test(`shows the progress text '${text}'`, () => assert.equal(formatRehearsalProgress(part, tookMs), text));

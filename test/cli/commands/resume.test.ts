@@ -5,7 +5,7 @@ import { createServiceWithPausedRun } from '../../paused-service.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 // Kernel errors are compared without their numbers.
-test('resume must name the kernel errors that it accepts', async () => {
+test('resume lists the kernel errors that it accepts', async () => {
   const service = await createServiceWithPausedRun();
   const { err } = await service.calls(['resume']);
   assert.match(err, /^Resuming accepts this kernel error: .*ata3\.#: failed command: READ FPDMA QUEUED$/m);

@@ -21,7 +21,7 @@ function cluster(): Promise<SimulatedProgram> {
   });
 }
 
-test('a run of the guests alone must leave the nodes alone, and one of the nodes the guests', async () => {
+test('a guest-only run skips the nodes, and a node-only run skips the guests', async () => {
   const service = await cluster();
   const planned = async (...argv: string[]) => (await service.calls(['plan', ...argv])).out;
   assert.match(await planned(), /pve2[^]*ct 110 \(web\)/);
@@ -34,7 +34,7 @@ test('a run of the guests alone must leave the nodes alone, and one of the nodes
   assert.equal(service.world.node('pve2').boots, 0);
 });
 
-test('a stage that there is not, and nodes without their stage, must be refused with what to do', async () => {
+test('rejects an unknown stage, and nodes without their stage, with advice', async () => {
   const service = await cluster();
   const strange = await service.calls(['plan', '--stage', 'guest']);
   assert.match(strange.err, /there is no stage guest[^]*give one of: pve, guests/);
@@ -42,25 +42,25 @@ test('a stage that there is not, and nodes without their stage, must be refused 
   assert.match(both.err, /--node selects nodes, but --stage guests does not patch nodes/);
 });
 
-test('a stage without machines must be said to have none, with the command that prints the lines for it', async () => {
+test('reports a stage without machines, with the command that prints its configuration', async () => {
   const service = await SimulatedProgram.make({ world: three, ownNode: 'pve1', config: 'guests: { default: migrate }' });
   const { out } = await service.calls(['plan', '--stage', 'guests']);
   assert.match(out, /^ {2}guests +none are configured; to see an example configuration, run: proxroll guests$/m);
   assert.doesNotMatch((await service.calls(['plan'])).out, /none are configured/);
 });
 
-test('what waits in guests must be told between runs, and when one was patched last', async () => {
+test('shows pending guest updates and the last patch time between runs', async () => {
   const service = await cluster();
-  const said = async (...argv: string[]) => (await service.calls(argv)).out;
+  const output = async (...argv: string[]) => (await service.calls(argv)).out;
   const labels = '\\{stage="guests",machine="ct 110 \\(web\\)",cluster="\\w+"\\}';
-  assert.match(await said('metrics'), new RegExp(`^proxroll_machine_security_packages_pending${labels} 1$`, 'm'));
-  assert.match(await said('guests'), /ct 110 \(web\) +pve1 +Debian GNU\/Linux 13 \(trixie\) +1, 1 security +yes +-$/m);
+  assert.match(await output('metrics'), new RegExp(`^proxroll_machine_security_packages_pending${labels} 1$`, 'm'));
+  assert.match(await output('guests'), /ct 110 \(web\) +pve1 +Debian GNU\/Linux 13 \(trixie\) +1, 1 security +yes +-$/m);
   await service.runs(['run', '--service', '--stage', 'guests']);
-  assert.match(await said('metrics'), new RegExp(`^proxroll_machine_packages_pending${labels} 0$`, 'm'));
-  assert.match(await said('guests'), /ct 110 \(web\) +pve1 .* 0 +yes +\d{4}-\d\d-\d\d \d\d:\d\d$/m);
+  assert.match(await output('metrics'), new RegExp(`^proxroll_machine_packages_pending${labels} 0$`, 'm'));
+  assert.match(await output('guests'), /ct 110 \(web\) +pve1 .* 0 +yes +\d{4}-\d\d-\d\d \d\d:\d\d$/m);
 });
 
-test('what waits in guests that are left alone must be told as well, or nobody would hear that they fall behind', async () => {
+test('also shows the pending updates of guests that are not patched', async () => {
   const pending = [{ name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1', origin: 'Debian-Security:13/stable-security' }];
   const guest = { on: 'pve1', kind: 'lxc' } as const;
   const service = await SimulatedProgram.make({
@@ -85,7 +85,7 @@ test('what waits in guests that are left alone must be told as well, or nobody w
   assert.ok(figures.includes('proxroll_machine_restart_due{stage="guests",machine="ct 111 (held)",cluster="prod"} 1\n'));
 });
 
-test('what waits in systems that are only looked at must be counted, and their owner be told how to upgrade them', async () => {
+test('counts the pending updates of report-only systems and explains how to upgrade them', async () => {
   const pending = [
     { name: 'glibc', from: '2.41-1', to: '2.42-1' },
     { name: 'nginx', from: '1.28.0-1', to: '1.28.1-1' },

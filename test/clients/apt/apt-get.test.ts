@@ -16,7 +16,7 @@ import { assertUnparsable, parsed, source } from '../command-results.ts';
 const simulated = (name: string) => parseAptSimulation(readRecordedText('debian-12', name), source);
 const command = upgradeSimulationQuery.command.argv.join(' ');
 
-test('a whole simulation of a real host gives every package with both versions and its origin', () => {
+test('parses every package with both versions and its origin from a real apt simulation', () => {
   const set = upgradeSimulationQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-s-dist-upgrade-whole')), 'pve2');
   assert.deepEqual([set.changes.length, set.removals, set.keptBack], [131, [], []]);
   assert.ok(set.changes.every((change) => change.from !== undefined && change.origin !== ''));
@@ -64,14 +64,14 @@ for (const [obligation, lines, cause] of unmet)
     );
   });
 
-test('an apt that fails for another reason says why itself', () =>
+test('passes on the message from apt for any other failure', () =>
   assert.throws(
     () =>
       parsed(upgradeSimulationQuery, 'Reading package lists...\n', { exitCode: 100, stderr: 'E: The package x needs to be reinstalled\n' }),
     /E: The package x needs to be reinstalled \(exit code 100 from/,
   ));
 
-test('what is to be fetched is the sum of what apt would fetch', () => {
+test('sums the download sizes that apt reports', () => {
   const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
   assert.equal(parsed(upgradeDownloadSizeQuery, stdout), 158_825_176);
   assert.equal(
@@ -85,7 +85,7 @@ test('what is to be fetched is the sum of what apt would fetch', () => {
   assert.equal(parsed(upgradeDownloadSizeQuery, '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n'), 0);
 });
 
-test('a list of archives that is cut short is not taken for a smaller one', () => {
+test('does not treat a truncated archive list as complete', () => {
   const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
   const argv = upgradeDownloadSizeQuery.command.argv.join(' ');
   assertUnparsable(() => parsed(upgradeDownloadSizeQuery, stdout.slice(0, stdout.length / 2)), {
@@ -95,14 +95,14 @@ test('a list of archives that is cut short is not taken for a smaller one', () =
   assertUnparsable(() => parsed(upgradeDownloadSizeQuery, ''), { command: argv, field: /summary line/ });
 });
 
-test('a new package has no old version, and a removal is a removal', () =>
+test('parses a new package without an old version, and a removal', () =>
   assert.deepEqual(simulated('apt-get-s-install-with-remv'), {
     changes: [{ name: 'chrony', to: '4.3-2+deb12u3', origin: 'Debian:12.15/oldstable' }],
     removals: ['systemd-timesyncd'],
     keptBack: [],
   }));
 
-test('a purge is a removal', () => assert.deepEqual(simulated('apt-get-s-purge').removals, ['btrfs-progs']));
+test('treats a purge as a removal', () => assert.deepEqual(simulated('apt-get-s-purge').removals, ['btrfs-progs']));
 
 test('several origins, unsettled packages and foreign architectures are read', () => {
   const text = [
@@ -149,7 +149,7 @@ test('a simulation without its summary, empty or cut short, is refused', () => {
   assertUnparsable(() => parsed(upgradeSimulationQuery, 'Reading package lists...\n'), { command, field: /^the summary line$/ });
 });
 
-test('an Inst line that nobody understands is refused', () =>
+test('rejects an unparsable Inst line', () =>
   assertUnparsable(
     () => parsed(upgradeSimulationQuery, '1 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\nInst bash 5.2\n'),
     {
@@ -158,14 +158,14 @@ test('an Inst line that nobody understands is refused', () =>
     },
   ));
 
-test('repositories are told once each, with suites as configured', () =>
+test('lists each repository once, with its configured suites', () =>
   assert.deepEqual(fetchedRepositoriesQuery.parse(toCommandResult(readRecording('debian-12', 'apt-get-indextargets')), 'pve2'), [
     { uri: 'http://deb.debian.org/debian-security/', suite: 'bookworm-security', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm', component: 'main', trusted: true, origin: 'Debian' },
     { uri: 'http://deb.debian.org/debian/', suite: 'bookworm-updates', component: 'main', trusted: true, origin: 'Debian' },
   ]));
 
-test('a repository that never let the node in is known too, and says nothing of trust or origin', () => {
+test('lists a repository that always denied access, without trust or origin', () => {
   const configured = configuredRepositoriesQuery.parse(
     toCommandResult(readRecording('debian-12', 'apt-get-indextargets-no-release-info')),
     'pve2',
@@ -177,7 +177,7 @@ test('a repository that never let the node in is known too, and says nothing of 
   ]);
 });
 
-test('a login in an address is not passed on, and a flat repository has no component', () =>
+test('strips credentials from an address, and gives a flat repository no component', () =>
   assert.deepEqual(
     parsed(
       fetchedRepositoriesQuery,
@@ -189,7 +189,7 @@ test('a login in an address is not passed on, and a flat repository has no compo
     ],
   ));
 
-test('a line that is no repository is refused', () =>
+test('rejects a line that is not a repository', () =>
   assertUnparsable(() => parsed(fetchedRepositoriesQuery, 'http://x/|trixie\n'), {
     command: fetchedRepositoriesQuery.command.argv.join(' '),
     field: /^a repository$/,

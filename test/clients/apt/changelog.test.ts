@@ -8,18 +8,18 @@ const log = [entry('9.1.2', 'newest'), entry('9.1.1', 'between (with an aside)')
   '\n',
 );
 
-test('of a changelog only what is newer than the installed version is told, newest first', () => {
+test('returns only changelog entries newer than the installed version, newest first', () => {
   const text = getChangelogSince(log, '9.0.10');
   assert.match(text, /newest[^]*between \(with an aside\)/);
   assert.doesNotMatch(text, /installed|old/);
   assert.equal(text, text.trimEnd());
 });
 
-test('of a package that is new only the newest entry is told', () => assert.doesNotMatch(getChangelogSince(log, undefined), /between/));
+test('returns only the newest entry for a new package', () => assert.doesNotMatch(getChangelogSince(log, undefined), /between/));
 
-test('a changelog without anything newer tells nothing', () => assert.equal(getChangelogSince(log, '9.1.2'), ''));
+test('returns nothing when a changelog has no newer entries', () => assert.equal(getChangelogSince(log, '9.1.2'), ''));
 
-test('a changelog is asked for by name and version, and not waited for without end', () => {
+test('requests a changelog by name and version, with a timeout', () => {
   const { argv, deadlineMs, effect } = changelogQuery('pve-manager', '9.1.2', '9.0.10').command;
   assert.deepEqual(argv.slice(-3), ['changelog', '--', 'pve-manager=9.1.2']);
   assert.ok(deadlineMs <= 30_000);

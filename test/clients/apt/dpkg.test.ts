@@ -9,7 +9,7 @@ import {
 } from '../../../src/clients/apt/dpkg.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
-test('an audit without words means whole, with words means not', () => {
+test('treats empty audit output as healthy and any other output as broken', () => {
   assert.equal(parsed(dpkgAuditQuery, ''), '');
   assert.match(parsed(dpkgAuditQuery, 'The following packages are only half configured:\n linux-image\n'), /^The following/);
   assert.match(parsed(dpkgAuditQuery, 'The following packages are in a mess:\n x\n', { exitCode: 1 }), /mess/);
@@ -49,7 +49,7 @@ database, they need to be reinstalled:
 ];
 for (const [obligation, audit, words] of audits) test(obligation, () => assert.equal(formatDpkgAudit(audit), words));
 
-test('an audit that could not be made is not taken for a good one', () => {
+test('does not treat a failed audit as healthy', () => {
   assert.throws(() => parsed(dpkgAuditQuery, '', { exitCode: 2, stderr: 'dpkg: error: cannot open' }), CommandFailedError);
   assert.throws(() => parsed(dpkgAuditQuery, '', { exitCode: 1 }), CommandFailedError);
 });

@@ -25,23 +25,23 @@ async function twice(
   const shell = createSimShell(world, { ownNode: 'pve1', hooks: [count] });
   const on = (name: string): HostShell => ({ shell, host: { name, own: false } });
   const names: string[][] = [];
-  const look = async (name: string): Promise<void> => {
+  const inspect = async (name: string): Promise<void> => {
     const { pending } = await readPackageState(on(name));
     names.push(pending.known ? pending.value.changes.map((one) => one.name) : [pending.why]);
   };
-  await clock.drive(look('pve2'));
+  await clock.drive(inspect('pve2'));
   change(world);
-  await clock.drive(look(host));
+  await clock.drive(inspect(host));
   return { names, asked };
 }
 
-test('apt must not be asked again while nothing that it reads has changed', async () => {
+test('does not query apt again while its inputs are unchanged', async () => {
   const { names, asked } = await twice(() => undefined);
   assert.equal(asked, 1);
   assert.deepEqual(names[1], names[0]);
 });
 
-test('a hold and a package that was installed must be seen at once', async () => {
+test('detects a new hold and a newly installed package immediately', async () => {
   const held = await twice((world) => world.node('pve2').apt.held.push('libc6'));
   assert.equal(held.asked, 2);
   assert.ok(held.names[0]?.includes('libc6') === true && held.names[1]?.includes('libc6') === false);
@@ -50,18 +50,17 @@ test('a hold and a package that was installed must be seen at once', async () =>
   assert.equal(installed.names[1]?.length, (installed.names[0]?.length ?? 0) - 1);
 });
 
-test('what one node has said must not be taken for the word of another', async () =>
-  assert.equal((await twice(() => undefined, 'pve3')).asked, 2));
+test('does not reuse the result of one node for another', async () => assert.equal((await twice(() => undefined, 'pve3')).asked, 2));
 
-test('what else was asked together with packages must not be taken for what it was before', async () => {
+test('does not reuse old results for queries batched with the package query', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const host: HostShell = { shell: createSimShell(world, { ownNode: 'pve1' }), host: { name: 'pve2', own: false } };
-  const look = () => clock.drive(collectNodeFacts(host, configSchema.parse({}), { clock, store: new SimDisk(clock).open() }));
-  const before = await look();
+  const inspect = () => clock.drive(collectNodeFacts(host, configSchema.parse({}), { clock, store: new SimDisk(clock).open() }));
+  const before = await inspect();
   world.nodeWentDown('pve2');
   world.nodeCameUp('pve2');
   await clock.pass(60_000);
-  const after = await look();
+  const after = await inspect();
   assert.ok(before.answered && after.answered);
   assert.notDeepEqual(after.facts.bootId, before.facts.bootId);
   assert.deepEqual(after.facts.pending, before.facts.pending);

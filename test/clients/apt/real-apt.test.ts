@@ -85,7 +85,7 @@ test(
   },
 );
 
-test('what a spared package needs must be spared with it', { skip: missing('apt-get', 'apt-mark', 'dpkg-deb') }, () => {
+test('also excludes the packages that an excluded package needs', { skip: missing('apt-get', 'apt-mark', 'dpkg-deb') }, () => {
   publish('3', { 'lib+c': '', daemon: 'lib+c', leaf: '', suite: 'daemon, leaf' });
   run(['apt-get', '-q', '-y', 'install', 'suite']);
   publish('4', { suite: '' });

@@ -571,7 +571,7 @@ const ends: readonly [obligation: string, log: string, killed: boolean][] = [
 for (const [obligation, log, killed] of ends) test(obligation, () => assert.equal(wasDpkgKilled(log), killed));
 
 /** The logs are random: they mix lines from the logs above in any order, and are cut at any point. */
-test('any log must be told in one line, without what is written anyway', () => {
+test('summarises any log in one line, without routine output', () => {
   const lines = [...packages, ...tasks, ...others].flatMap(([, log]) => log.split('\n'));
   const random = new SeededRandom(17).stream('logs');
   for (let round = 0; round < 3000; round++) {
@@ -586,7 +586,7 @@ test('any log must be told in one line, without what is written anyway', () => {
       /\n|^<root@pam>|\.service: Main|(^| \/ )(ERROR|E): |(^| \/ )migration (aborted|problems) \//,
       `${cause}\n${log}`,
     );
-    const told = cause.split(' / ');
-    assert.equal(new Set(told).size, told.length, cause);
+    const reported = cause.split(' / ');
+    assert.equal(new Set(reported).size, reported.length, cause);
   }
 });

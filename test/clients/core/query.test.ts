@@ -20,7 +20,7 @@ function shellSaying(...answers: readonly ReturnType<typeof said>[]): Shell {
   };
 }
 
-test('a query asked of recorded answers gives what the host said', async () => {
+test('runs a query against recorded output', async () => {
   const at = { host, shell: createReplayShell(readRecordings('pve-9.2')) };
   assert.equal(await runQuery(at, pveVersionQuery), '9.2.11');
   const { members, version } = await runQueries(at, { members: clusterMembersQuery, version: pveVersionQuery });
@@ -28,7 +28,7 @@ test('a query asked of recorded answers gives what the host said', async () => {
   assert.deepEqual(version, { known: true, value: '9.2.11' });
 });
 
-test('an answer of a batch that makes no sense is unknown with its reason and leaves the others alone', async () => {
+test('marks an unparsable batch result as unknown without affecting the others', async () => {
   const at = { host, shell: shellSaying(said('nonsense'), said('12.50 3.1\n'), said('', { exitCode: 1, stderr: 'cat: broken' })) };
   const [bootId, uptime, codename] = await runQueryList(at, [bootIdQuery, uptimeQuery, osCodenameQuery]);
   assert.deepEqual(uptime, { known: true, value: 12.5 });
@@ -36,12 +36,12 @@ test('an answer of a batch that makes no sense is unknown with its reason and le
   assert.ok(!codename.known && /cat: broken \(exit code 1 from/.test(codename.why));
 });
 
-test('an answer that a batch left out is unknown', async () => {
+test('marks a result missing from a batch as unknown', async () => {
   const [, uptime] = await runQueryList({ host, shell: shellSaying(said('x')) }, [bootIdQuery, uptimeQuery]);
   assert.ok(!uptime.known && /no result was returned/.test(uptime.why));
 });
 
-test('no answer at all is the failure itself, so that nobody takes silence for a finding', async () => {
+test('propagates a missing response as a failure instead of a result', async () => {
   const failure = new ShellError('unreachable', 'pve1', ['cat'], 'no route');
   const shell: Shell = { ...shellSaying(), runAll: () => Promise.reject(failure) };
   await assert.rejects(runQueryList({ host, shell }, [uptimeQuery]), failure);
@@ -52,7 +52,7 @@ test('asked alone, failures are thrown', async () => {
   await assert.rejects(runQuery({ host, shell: shellSaying(said('', { exitCode: 2 })) }, uptimeQuery), CommandFailedError);
 });
 
-test('a mistake of ours in a parser is not hidden as an unknown reading', async () => {
+test('does not hide a parser bug as an unknown value', async () => {
   const broken = { command: uptimeQuery.command, parse: () => assert.fail('a bug') };
   await assert.rejects(runQueryList({ host, shell: shellSaying(said('1')) }, [broken]), assert.AssertionError);
 });

@@ -23,11 +23,11 @@ import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 import { assertProperty } from '../../property.ts';
 
-const said = (name: string) => toCommandResult(readRecording('appliances', name));
+const output = (name: string) => toCommandResult(readRecording('appliances', name));
 const writers = (name: string) =>
-  (sambaWritersQuery.parse(said(name), 'nas') ?? assert.fail('it is too old')).map(({ client, file }) => `${client}: ${file}`);
+  (sambaWritersQuery.parse(output(name), 'nas') ?? assert.fail('it is too old')).map(({ client, file }) => `${client}: ${file}`);
 
-test('whoever has a file open for writing must be named with it, and nobody else', () => {
+test('lists only the clients that have a file open for writing', () => {
   assert.deepEqual(writers('smb-status-writing'), ['alice at 127.0.0.1: /srv/data/report.odt']);
   assert.equal(writers('smb-status-appending').length, 1);
   // The second client only reads.
@@ -36,14 +36,14 @@ test('whoever has a file open for writing must be named with it, and nobody else
     assert.deepEqual(writers(`smb-status-${idle}`), [], idle);
 });
 
-test('who may not see who writes must not hear that nobody does', () => {
+test('does not report zero writers when permission to list them is denied', () => {
   assert.throws(() => writers('smb-status-nonroot'), CommandFailedError);
   assert.deepEqual(sambaWritersQuery.parse({ exitCode: 127, stdout: '', stderr: 'sh: smbstatus: not found', tookMs: 0 }, 'nas'), []);
 });
 
-test('of a Samba that knows no JSON the tables must be read', () => {
+test('parses the tables of a Samba version without JSON support', () => {
   const refused = { exitCode: 1, stdout: '', stderr: '\nInvalid option -j: unknown option\n\n', tookMs: 0 };
-  const [sessions, files] = ['connected', 'reading'].map((name) => said(`smb-status-${name}-text`).stdout);
+  const [sessions, files] = ['connected', 'reading'].map((name) => output(`smb-status-${name}-text`).stdout);
   assert.equal(sambaWritersQuery.parse(refused, 'nas'), undefined);
   const tables = (text: string) => legacySambaWritersQuery.parse({ ...refused, exitCode: 0, stdout: text }, 'nas');
   assert.equal(sambaWritersQuery.parse({ ...refused, exitCode: 0, stdout: sessions ?? '' }, 'nas'), undefined);
@@ -63,40 +63,40 @@ const arrays: readonly (readonly [name: string, ...told: string[]])[] = [
   ['inactive', 'md0'],
   ['two-arrays', 'md1 whole', 'md0'],
 ];
-for (const [name, ...told] of arrays)
-  test(`an array must be read as it is: ${name}`, () => {
-    const found = mdArraysQuery.parse(said(`md-${name}-mdstat`), 'nas');
+for (const [name, ...received] of arrays)
+  test(`reads the state of an array: ${name}`, () => {
+    const found = mdArraysQuery.parse(output(`md-${name}-mdstat`), 'nas');
     assert.deepEqual(
       found.map((array) => `${array.name}${array.isComplete ? ' whole' : ''}${array.work === undefined ? '' : `, ${array.work}`}`),
-      told,
+      received,
     );
   });
 
-test('an array that is rebuilt must not be whole, and no driver must mean no array', () => {
-  const [array] = mdArraysQuery.parse(said('md-recovery-mdstat'), 'nas');
+test('treats a rebuilding array as not intact, and a missing driver as no array', () => {
+  const [array] = mdArraysQuery.parse(output('md-recovery-mdstat'), 'nas');
   assert.equal(array?.isComplete, false);
   assert.match(array.work ?? '', /^recovery/);
-  assert.deepEqual(mdArraysQuery.parse(said('md-mdstat-no-module'), 'nas'), []);
-  assert.deepEqual(mdArraysQuery.parse(said('md-mdstat-no-array'), 'nas'), []);
+  assert.deepEqual(mdArraysQuery.parse(output('md-mdstat-no-module'), 'nas'), []);
+  assert.deepEqual(mdArraysQuery.parse(output('md-mdstat-no-array'), 'nas'), []);
 });
 
 for (const release of ['btrfs62', 'btrfs614'])
-  test(`a scrub must be seen from its first second on (${release})`, () => {
-    const runs = (name: string) => btrfsScrubRunningQuery('/srv').parse(said(`${release}-scrub-status-${name}`), 'nas');
+  test(`detects a scrub from its first second (${release})`, () => {
+    const runs = (name: string) => btrfsScrubRunningQuery('/srv').parse(output(`${release}-scrub-status-${name}`), 'nas');
     assert.deepEqual(['running', 'first-seconds', 'finished'].map(runs), [true, true, false]);
     const errors = (name: string) =>
-      Object.values(btrfsDeviceErrorsQuery('/srv').parse(said(`${release}-${name}-device-stats-json`), 'nas'));
+      Object.values(btrfsDeviceErrorsQuery('/srv').parse(output(`${release}-${name}-device-stats-json`), 'nas'));
     assert.deepEqual(errors('good'), [0, 0]);
     assert.ok(errors('corrupt').some((count) => count > 0));
   });
 
-test('a missing device must be seen', () => {
-  const missing = (name: string) => btrfsMissingBytesQuery('/srv').parse(said(name), 'nas');
+test('detects a missing device', () => {
+  const missing = (name: string) => btrfsMissingBytesQuery('/srv').parse(output(name), 'nas');
   assert.deepEqual([missing('btrfs614-good-usage'), missing('btrfs62-good-usage')], [0, 0]);
   assert.ok(missing('btrfs614-missing-usage') > 0);
 });
 
-test('each file system of btrfs must be asked once, however its place is written', () => {
+test('queries each btrfs file system once, however its path is written', () => {
   const mounts = [
     '/dev/sda1 / ext4 rw 0 0',
     '/dev/sdb /srv/a\\040b btrfs rw,subvol=/ 0 0',
@@ -106,7 +106,7 @@ test('each file system of btrfs must be asked once, however its place is written
   assert.deepEqual(parsed(btrfsMountsQuery, mounts.join('\n')), ['/srv/a b']);
 });
 
-test('what clients have written over NFS must be counted, and a server without figures must not be taken for an idle one', () => {
+test('counts NFS writes, and does not treat a server without statistics as idle', () => {
   const stats = 'rc 0 12 340\nfh 0 0 0 0 0\nio 4096 81920\nth 8 0\n';
   assert.equal(parsed(nfsBytesWrittenQuery, stats), 81_920);
   const command = nfsBytesWrittenQuery.command.argv.join(' ');
@@ -115,15 +115,15 @@ test('what clients have written over NFS must be counted, and a server without f
   assert.deepEqual(parsed(nfsClientsQuery, lines), ['192.0.2.7']);
 });
 
-test('settings that wait, names that fit an interface and disks must be read as they come', () => {
-  assert.deepEqual(omvPendingModulesQuery.parse(said('omv-dirty-file'), 'nas'), ['avahi', 'samba']);
-  assert.deepEqual(predictedInterfaceNamesQuery('eth0').parse(said('udevadm-net-id'), 'nas'), ['enx02fc00000001', 'enp0s3']);
-  assert.deepEqual(smartDisksQuery.parse(said('smartctl-scan'), 'nas'), []);
-  assert.equal(smartHealthQuery('/dev/vda').parse(said('smartctl-health-virtual'), 'nas'), undefined);
+test('reads pending settings, matching interface names and disks', () => {
+  assert.deepEqual(omvPendingModulesQuery.parse(output('omv-dirty-file'), 'nas'), ['avahi', 'samba']);
+  assert.deepEqual(predictedInterfaceNamesQuery('eth0').parse(output('udevadm-net-id'), 'nas'), ['enx02fc00000001', 'enp0s3']);
+  assert.deepEqual(smartDisksQuery.parse(output('smartctl-scan'), 'nas'), []);
+  assert.equal(smartHealthQuery('/dev/vda').parse(output('smartctl-health-virtual'), 'nas'), undefined);
 });
 
 /** Users, shares and files may have any name that a file system allows. */
-test('any name of a file and a user must come through whole', () => {
+test('preserves any file name and user name', () => {
   const letter = fc.constantFrom('a', 'Ä', ' ', '"', '\\', '\n', '漢', '%', '}', '/', '\u0007');
   assertProperty(
     fc.property(fc.string({ unit: letter, minLength: 1, maxLength: 12 }), fc.boolean(), (name, canWrite) => {

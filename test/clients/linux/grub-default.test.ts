@@ -50,17 +50,17 @@ const onPartitions = (word: string, ...versions: readonly (readonly string[])[])
     knownValue({ kind: 'managed', grub: true, partitions: versions.map((there, at) => ({ uuid: `5C1A-93F${at}`, versions: there })) }),
   );
 const both = ['6.14.8-2-pve', '6.17.2-1-pve'];
-test('what was chosen counts on EFI partitions too, where the kernel lies there', () => {
+test('applies the selected entry on EFI partitions that contain the kernel', () => {
   const id = 'gnulinux-advanced-1a2b>gnulinux-6.14.8-2-pve-advanced-1a2b';
   assert.deepEqual(onPartitions(id, both, both), knownValue('6.14.8-2-pve'));
   assert.deepEqual(onPartitions(id, ['6.17.2-1-pve']), knownValue(undefined));
 });
-test('a position counts the kernels that lie on the EFI partitions', () =>
+test('resolves a menu position against the kernels on the EFI partitions', () =>
   assert.deepEqual(
     [onPartitions('1>2', both), onPartitions('1>1', ['6.14.8-2-pve'])],
     [knownValue('6.14.8-2-pve'), knownValue(undefined)],
   ));
-test('a list in /boot that makes no sense says nothing of a node that boots from EFI partitions', () =>
+test('ignores an invalid menu in /boot when the node boots from EFI partitions', () =>
   assert.deepEqual(
     findGrubDefaultKernel(unknownValue('x'), knownValue(''), knownValue({ kind: 'managed', grub: true, partitions: [] })),
     knownValue(undefined),
@@ -68,7 +68,7 @@ test('a list in /boot that makes no sense says nothing of a node that boots from
 test('grub-set-default does not reach the EFI partitions', () =>
   assert.deepEqual(onPartitions('${saved_entry}', both), knownValue(undefined)));
 
-test('a host without a list of GRUB has chosen nothing, and one that cannot be read is unknown', () => {
+test('treats a missing GRUB menu as no selection and an unreadable one as unknown', () => {
   assert.deepEqual(findGrubDefaultKernel(knownValue('none'), unknownValue('x')), knownValue(undefined));
   assert.deepEqual(findGrubDefaultKernel(unknownValue('x'), knownValue('')), unknownValue('x'));
 });

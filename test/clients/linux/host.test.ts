@@ -9,7 +9,7 @@ import { assertUnparsable, parsed } from '../command-results.ts';
 
 const missing = (path: string) => ({ exitCode: 1, stderr: `stat: cannot statx '${path}': No such file or directory` });
 
-test('a boot id is one, a truncated one is none', () => {
+test('accepts a complete boot id and rejects a truncated one', () => {
   assert.equal(parsed(host.bootIdQuery, '0b1f4c0e-8b1d-4b0c-9d5a-2f8a4d9f0b11\n'), '0b1f4c0e-8b1d-4b0c-9d5a-2f8a4d9f0b11');
   assertUnparsable(() => parsed(host.bootIdQuery, '0b1f4c0e-8b1d\n'), {
     command: host.bootIdQuery.command.argv.join(' '),
@@ -17,7 +17,7 @@ test('a boot id is one, a truncated one is none', () => {
   });
 });
 
-test('a soft reboot is another start of the same boot, and only the kernel is as old as before', () => {
+test('treats a soft reboot as a new start within the same boot, with unchanged kernel uptime', () => {
   const kernel = '0b1f4c0e-8b1d-4b0c-9d5a-2f8a4d9f0b11';
   const [first, second] = [0, 1].map((count) => parsed(host.bootIdQuery, `${kernel}\nSoftRebootsCount=${count}\n`));
   assert.deepEqual([first, second], [kernel, `${kernel}+1`]);
@@ -43,13 +43,13 @@ test('a soft reboot is another start of the same boot, and only the kernel is as
   });
 });
 
-test('the release is told by its code name, quoted or not', () => {
+test('reads the release code name, quoted or not', () => {
   assert.equal(host.osCodenameQuery.parse(toCommandResult(readRecording('debian-12', 'cat-os-release')), 'pve2'), 'bookworm');
   assert.equal(parsed(host.osCodenameQuery, 'NAME=x\nVERSION_CODENAME="trixie"\n'), 'trixie');
   assertUnparsable(() => parsed(host.osCodenameQuery, 'NAME=x\n'), { command: 'cat /etc/os-release', field: /^VERSION_CODENAME$/ });
 });
 
-test('a clock must be held against the middle of asking and answering, and what a slow answer leaves open not against it', () => {
+test('compares a clock with the midpoint of the round trip, allowing for a slow response', () => {
   assert.equal(parsed(host.hostTimeQuery, '1795255137123\n'), 1795255137123);
   assert.deepEqual(host.estimateClockOffset(knownValue(10_500), { beforeMs: 10_000, afterMs: 10_200 }), knownValue(300));
   assert.deepEqual(host.estimateClockOffset(knownValue(9_000), { beforeMs: 10_000, afterMs: 10_200 }), knownValue(-1000));
@@ -58,7 +58,7 @@ test('a clock must be held against the middle of asking and answering, and what 
   assertUnparsable(() => parsed(host.hostTimeQuery, '1795255137\n'), { command: 'date +%s%3N', field: /^milliseconds$/ });
 });
 
-test('a clock is kept or not; another word is neither', () => {
+test('reads whether the clock is synchronised and rejects any other value', () => {
   assert.deepEqual([parsed(host.clockSynchronisedQuery, 'yes\n'), parsed(host.clockSynchronisedQuery, 'no\n')], [true, false]);
   assertUnparsable(() => parsed(host.clockSynchronisedQuery, '\n'), {
     command: 'timedatectl show --property=NTPSynchronized --value',
@@ -97,19 +97,19 @@ const caches: readonly (readonly [what: string, stdout: string, freeKib: number]
   ['nothing when the file is empty', meminfo, 4_096_000],
 ];
 for (const [what, stdout, freeKib] of caches)
-  test(`of ZFS's cache guests can have ${what}`, () => {
+  test(`counts this much of the ZFS cache as available to guests: ${what}`, () => {
     const { availableBytes, cachedBytes = 0 } = parsed(host.hostMemoryQuery, stdout);
     assert.deepEqual([availableBytes, cachedBytes], [freeKib * kib, (freeKib - 4_096_000) * kib]);
   });
 
-test('a node without ZFS has its memory all the same, and one without an answer has none', () => {
+test('reads the memory of a node without ZFS, and none without a response', () => {
   const stderr = 'cat: /proc/spl/kstat/zfs/arcstats: No such file or directory';
   const { availableBytes } = host.hostMemoryQuery.parse({ exitCode: 1, stdout: meminfo, stderr, tookMs: 1 }, 'pve1');
   assert.equal(availableBytes, 4_096_000 * kib);
   assert.throws(() => host.hostMemoryQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'pve1'), CommandFailedError);
 });
 
-test('the processor is told by the model of the first', () => {
+test('reads the model of the first processor', () => {
   assert.equal(
     parsed(host.cpuModelQuery, 'processor\t: 0\nmodel name\t: AMD EPYC 7302 16-Core Processor\nmodel name\t: other\n'),
     'AMD EPYC 7302 16-Core Processor',
@@ -117,7 +117,7 @@ test('the processor is told by the model of the first', () => {
   assertUnparsable(() => parsed(host.cpuModelQuery, ''), { command: 'cat /proc/cpuinfo', field: /^model name$/ });
 });
 
-test('a missing path does not spoil the space of the others, and one file system counts once', () =>
+test('still reads the space of other paths when one is missing, and counts each file system once', () =>
   assert.deepEqual(
     host.nodeFileSystemsQuery
       .parse(toCommandResult(readRecording('debian-12', 'df-written-paths')), 'pve2')
@@ -125,7 +125,7 @@ test('a missing path does not spoil the space of the others, and one file system
     [['/', 270553174016]],
   ));
 
-test('space is told for each mount point, and an answer without the root is refused', () => {
+test('reads the space of each mount point, and rejects output without the root file system', () => {
   const head = 'Mounted on 1B-blocks Avail\n';
   assert.deepEqual(parsed(host.nodeFileSystemsQuery, `${head}/ 100 40\n/boot/efi 50 20\n`), [
     { mountPoint: '/', totalBytes: 100, freeBytes: 40 },
@@ -137,14 +137,14 @@ test('space is told for each mount point, and an answer without the root is refu
   assertUnparsable(() => parsed(host.nodeFileSystemsQuery, `${head}/ - -\n`), { command, field: /^a row$/ });
 });
 
-test('a subscription is a key file that holds something', () => {
+test('treats a non-empty key file as a subscription', () => {
   assert.equal(parsed(host.hasSubscriptionKeyQuery, '812\n'), true);
   assert.equal(parsed(host.hasSubscriptionKeyQuery, '0\n'), false);
   assert.equal(parsed(host.hasSubscriptionKeyQuery, '', missing('/etc/subscription')), false);
   assert.throws(() => parsed(host.hasSubscriptionKeyQuery, '', { exitCode: 1, stderr: 'stat: Permission denied' }), CommandFailedError);
 });
 
-test('a wish to reboot names who has it, or that nobody signed', () => {
+test('reads who requested a reboot, or that the request is anonymous', () => {
   const mark = parsed(host.rebootRequiredFileQuery, '/run/reboot-required\n');
   const names = parsed(host.rebootRequiredPackagesQuery, 'linux-base\nlibc6\nlibc6\n');
   assert.deepEqual(host.listPackagesRequiringReboot(knownValue(mark), knownValue(names)), knownValue(['libc6', 'linux-base']));
@@ -160,7 +160,7 @@ test('a wish to reboot names who has it, or that nobody signed', () => {
   assert.deepEqual(host.listPackagesRequiringReboot(unknownValue('why'), knownValue(names)), unknownValue('why'));
 });
 
-test('every hold file that is there is told, with its text or without', () => {
+test('lists every hold file, with or without text', () => {
   const query = host.holdFilesQuery(['/etc/a', '/etc/b']);
   const noB = { exitCode: 1, stderr: "head: cannot open '/etc/b' for reading: No such file or directory\n" };
   assert.deepEqual(parsed(query, '==> /etc/a <==\ndisk swap\n', noB), [{ path: '/etc/a', text: 'disk swap' }]);
@@ -175,14 +175,14 @@ test('every hold file that is there is told, with its text or without', () => {
   );
 });
 
-test('a hold file that cannot be read is not taken for none', () =>
+test('does not treat an unreadable hold file as absent', () =>
   assert.throws(
     () =>
       parsed(host.holdFilesQuery(['/etc/a']), '', { exitCode: 1, stderr: "head: cannot open '/etc/a' for reading: Permission denied\n" }),
     CommandFailedError,
   ));
 
-test('what sudo remarks beside the answer is no complaint about a hold', () => {
+test('does not treat a sudo warning as an error reading a hold', () => {
   const remark = 'sudo: unable to resolve host pve2: Name or service not known\n';
   const noFile = "head: cannot open '/etc/a' for reading: No such file or directory\n";
   assert.deepEqual(parsed(host.holdFilesQuery(['/etc/a']), '', { exitCode: 1, stderr: remark + noFile }), []);

@@ -33,7 +33,7 @@ test('kernels are ordered by number, newest first', () =>
     '6.2.16-20-pve',
   ]));
 
-test('a kernel without an initrd cannot be booted, and leftovers of an initrd are no kernel', () =>
+test('treats a kernel without an initrd as unbootable, and ignores initrd leftovers', () =>
   assert.deepEqual(parsed(bootableKernelsQuery, `${boot('6.8.4-2-pve')}\nvmlinuz-6.17.2-1-pve\ninitrd.img-6.5.1-1-pve\n`), [
     '6.8.4-2-pve',
   ]));
@@ -47,16 +47,16 @@ test('a /boot without any kernel is refused', () =>
 const newest = ['6.8.4-2-pve', '6.17.2-1-pve', '6.14.8-2-pve'] as const;
 test('without a pin the newest comes up', () => assert.deepEqual(expected({}, ...newest), ['6.17.2-1-pve', false]));
 test('a pin wins over the newest', () => assert.deepEqual(expected({ pinned: '6.8.4-2-pve' }, ...newest), ['6.8.4-2-pve', true]));
-test('a pin for the next boot wins over a lasting one', () =>
+test('prefers a next-boot pin to a permanent one', () =>
   assert.deepEqual(expected({ pinned: '6.8.4-2-pve', pinnedForNextBoot: '6.14.8-2-pve' }, ...newest), ['6.14.8-2-pve', true]));
-test('a newer kernel of Debian does not count beside those of Proxmox', () =>
+test('ignores a newer Debian kernel when Proxmox kernels are installed', () =>
   assert.deepEqual(expected({}, '6.8.4-2-pve', '7.1.0-1-amd64'), ['6.8.4-2-pve', false]));
-test('where there are only kernels of Debian, the newest of them comes up', () =>
+test('boots the newest Debian kernel when there are no others', () =>
   assert.deepEqual(expected({}, '6.1.0-29-amd64', '6.1.0-31-amd64'), ['6.1.0-31-amd64', false]));
-test('a pin on a kernel that is not there leaves unknown what comes up', () =>
+test('reports the next kernel as unknown when the pinned one is missing', () =>
   assert.match(String(expected({ pinned: '5.0.0-1-pve' }, ...newest)), /5\.0\.0-1-pve is pinned/));
 
-test('one unknown part makes the whole unknown, with its reason', () => {
+test('reports the result as unknown, with the reason, when any part is unknown', () => {
   const why = unknownValue('pve2 did not say');
   assert.deepEqual(resolveNextBootKernel(why, knownValue({}), knownValue(['a'])), why);
   assert.deepEqual(resolveNextBootKernel(knownValue('a'), why, knownValue(['a'])), why);
@@ -72,7 +72,7 @@ test('pins are read from their sections', () => {
   });
 });
 
-test('an answer that is no kernel list is refused, and so is a pin without a name', () => {
+test('rejects an invalid kernel list and a pin without a name', () => {
   const command = 'proxmox-boot-tool kernel list';
   assertUnparsable(() => parsed(kernelPinsQuery, ''), { command, field: /^Automatically selected kernels$/ });
   assertUnparsable(() => parsed(kernelPinsQuery, `${list}\nPinned kernel:\n`), { command, field: /^Pinned kernel$/ });

@@ -11,7 +11,7 @@ import { pmxcfsWritableQuery } from '../../../src/clients/proxmox/cluster/pmxcfs
 import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
-test('an interface is up with its carrier, a bridge without one, and what is not up or belongs to guests is left out', () =>
+test('requires a carrier for interfaces but not bridges, and omits down and guest interfaces', () =>
   assert.deepEqual(activeInterfaceNamesQuery.parse(toCommandResult(readRecording('debian-12', 'ip-details-json-link-show')), 'pve1'), [
     'eth0',
     'peer0',
@@ -37,11 +37,11 @@ const interfaces: readonly (readonly [obligation: string, row: object, names: re
 for (const [obligation, one, names] of interfaces)
   test(obligation, () => assert.deepEqual(parsed(activeInterfaceNamesQuery, JSON.stringify([one])), names));
 
-test('an answer that is no list of interfaces is refused', () =>
+test('rejects an invalid interface list', () =>
   assertUnparsable(() => parsed(activeInterfaceNamesQuery, '{}'), { command: 'ip -details -json link show', field: /JSON/ }));
 
-test('interfaces that the node brings up are told, with the ports of its bridges and bonds', () => {
-  const told = [
+test('lists autostart interfaces with their bridge and bond ports', () => {
+  const reported = [
     'auto lo',
     'iface lo inet loopback',
     'iface eno1 inet manual',
@@ -57,11 +57,11 @@ test('interfaces that the node brings up are told, with the ports of its bridges
     'auto vnet1',
   ];
   const names = ['bond0', 'eno1', 'eno2', 'eno3', 'enx00e04c680001', 'vmbr0', 'vmbr1', 'vnet1'];
-  assert.deepEqual(parsed(configuredInterfaceNamesQuery, `${told.join('\n')}\n`), names);
+  assert.deepEqual(parsed(configuredInterfaceNamesQuery, `${reported.join('\n')}\n`), names);
   assert.deepEqual(parsed(configuredInterfaceNamesQuery, '', { exitCode: 2 }), []);
 });
 
-test('the connected links of corosync are told by link and node', () => {
+test('lists connected corosync links by link and node', () => {
   assert.deepEqual(corosyncLinksQuery.parse(toCommandResult(readRecording('pve-9.2', 'corosync-cfgtool-s')), 'pve1'), [
     'link 0 to node 2',
     'link 0 to node 3',
@@ -99,7 +99,7 @@ test('addresses are those of interfaces that are up, of either family', () => {
   assert.deepEqual(parsed(ipAddressesQuery, JSON.stringify(rows)), ['127.0.0.1', '10.9.9.1', 'fd00:9::1']);
 });
 
-test('an address that stands on several interfaces is one address', () => {
+test('lists an address once when several interfaces have it', () => {
   const on = (ifname: string, local: string, prefixlen: number) => ({
     ifname,
     flags: ['UP', 'LOWER_UP'],

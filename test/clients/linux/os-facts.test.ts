@@ -19,7 +19,7 @@ import { runQueries } from '../../../src/clients/core/query.ts';
 import { parsed } from '../command-results.ts';
 import { assertProperty } from '../../property.ts';
 
-test('a system must be known by itself and by its family, however its file is quoted', () => {
+test('identifies a system and its family regardless of quoting', () => {
   const ubuntu = `PRETTY_NAME="Ubuntu 24.04.3 LTS"\nID=ubuntu\nID_LIKE=debian\n`;
   assert.deepEqual(parsed(osReleaseQuery, ubuntu), { id: 'ubuntu', family: ['ubuntu', 'debian'], name: 'Ubuntu 24.04.3 LTS' });
   const rocky = `NAME='Rocky Linux'\nID="rocky"\nID_LIKE="rhel centos fedora"\n`;
@@ -27,14 +27,14 @@ test('a system must be known by itself and by its family, however its file is qu
   assert.throws(() => parsed(osReleaseQuery, 'NAME=x\n'), /ID/);
 });
 
-test('a system is called by one short line, whatever it says of itself', () => {
+test('limits the name of a system to one short line', () => {
   const { name } = parsed(osReleaseQuery, `ID=debian\nPRETTY_NAME="\u001b[2J${'x'.repeat(5_000_000)}"\n`);
   assert.match(name, /^\[2Jx+…$/);
   assert.ok(name.length <= 100);
   assert.throws(() => parsed(osReleaseQuery, 'ID="$(id)"\n'), /ID/);
 });
 
-test('one start must be told from the next, whatever the first process is called', () => {
+test('distinguishes boots regardless of the name of the init process', () => {
   const id = '6c5f7a52-3b0e-4a47-9c2f-1b0d6d0c3a11\n';
   const stat = (name: string, began: number) =>
     `1 (${name}) S 0 1 1 0 -1 4194560 36601 146629109 0 20884 183 282 1747939 72677 20 0 1 0 ${began} 61165568 2988\n`;
@@ -43,7 +43,7 @@ test('one start must be told from the next, whatever the first process is called
   assert.throws(() => parsed(bootIdAndPid1StartTimeQuery, 'no\n1 (x) S\n'), /first process/);
 });
 
-test('ports must be those that somebody has chosen, whatever the columns look like', () => {
+test('lists only explicitly chosen ports, regardless of the column layout', () => {
   const listener = fc.record({
     port: fc.integer({ min: 1, max: 65_535 }),
     place: fc.constantFrom('0.0.0.0', '127.0.0.1%lo', '[::]', '*', '[fe80::1]%eth0'),
@@ -69,7 +69,7 @@ test('ports must be those that somebody has chosen, whatever the columns look li
   assert.throws(() => parsed(listeningPortsQuery, 'State Recv-Q\n'), /a port/);
 });
 
-test('addresses must be those at which others reach the machine', () => {
+test('lists only addresses that other machines can reach', () => {
   const forEver = '\\       valid_lft forever preferred_lft forever\n';
   const text = [
     `1: lo    inet 127.0.0.1/8 scope host lo${forEver}`,
@@ -84,7 +84,7 @@ test('addresses must be those at which others reach the machine', () => {
   assert.throws(() => parsed(globalIpAddressesQuery, 'no\n'), /an address/);
 });
 
-test('mounts must be those of data', () => {
+test('lists only data mounts', () => {
   const text = [
     '/dev/sda1 / ext4 rw 0 0',
     'proc /proc proc rw 0 0',
@@ -94,7 +94,7 @@ test('mounts must be those of data', () => {
   assert.deepEqual(parsed(dataFileSystemMountsQuery, `${text.join('\n')}\n`), ['/', '/srv/with\\040blank']);
 });
 
-test('services that are started with the machine must be told from those that others wake, and from sessions and work of ours', () => {
+test('distinguishes services started at boot from on-demand services, sessions and proxroll units', () => {
   const row = (name: string) => `${name} loaded active running Something with blanks\n`;
   const text = ['user@0.service', 'polkit.service', 'nginx.service', 'getty@tty1.service', 'proxroll-upgrade-1.service'].map(row).join('');
   const enabled = 'getty@.service enabled enabled\nnginx.service  enabled enabled\nssh.service enabled enabled\n';
@@ -104,7 +104,7 @@ test('services that are started with the machine must be told from those that ot
   ]);
 });
 
-test('packages that hold a kernel must be found by their files, and a container must have none', () => {
+test('finds kernel packages by their files, and none in a container', () => {
   const stdout = 'diversion by odd from: /boot/vmlinuz-1\nlinux-image-current-rockchip64: /boot/vmlinuz-6.12.58-current-rockchip64\n';
   const none = 'dpkg-query: no path found matching pattern /boot/kernel*.img\n';
   const kernels = kernelPackagesQuery.parse({ exitCode: 1, stdout, stderr: none, tookMs: 1 }, 'x');
@@ -113,7 +113,7 @@ test('packages that hold a kernel must be found by their files, and a container 
   assert.throws(() => kernelPackagesQuery.parse({ exitCode: 2, stdout: '', stderr: 'dpkg-query: error: no database', tookMs: 1 }, 'x'));
 });
 
-test('where there is no Docker there must be no containers, and where it fails nobody must guess', () => {
+test('reports no containers without Docker, and does not guess when Docker fails', () => {
   assert.deepEqual(dockerContainersQuery.parse({ exitCode: 127, stdout: '', stderr: 'docker: not found\n', tookMs: 1 }, 'x'), []);
   assert.throws(
     () => dockerContainersQuery.parse({ exitCode: 1, stdout: '', stderr: 'Cannot connect to the Docker daemon\n', tookMs: 1 }, 'x'),
@@ -121,7 +121,7 @@ test('where there is no Docker there must be no containers, and where it fails n
   );
 });
 
-test('the real programs of this machine must be understood', async () => {
+test('parses the output of the real programs on this machine', async () => {
   const at = { shell: createLocalShell({ clock: createSystemClock() }), host: { name: 'here', own: true } };
   const seen = await runQueries(at, {
     system: osReleaseQuery,

@@ -16,11 +16,11 @@ import { toCommandResult, readRecording } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 import { assertProperty } from '../../property.ts';
 
-const said = (name: string) => toCommandResult(readRecording('guests', name));
+const output = (name: string) => toCommandResult(readRecording('guests', name));
 
 for (const tool of ['dnf', 'dnf5']) {
-  test(`what waits must be read from ${tool}, with what is for security`, () => {
-    const names = dnfUpgradesQuery.parse(said(`${tool}-upgrades`), 'x').map(({ name, to }) => `${name} ${to}`);
+  test(`reads pending updates from ${tool}, including security updates`, () => {
+    const names = dnfUpgradesQuery.parse(output(`${tool}-upgrades`), 'x').map(({ name, to }) => `${name} ${to}`);
     assert.deepEqual(names, [
       'broken 0:1.1-1',
       'glibc 0:2.40-9.fc41',
@@ -29,21 +29,21 @@ for (const tool of ['dnf', 'dnf5']) {
       'openssl-libs 0:3.2.2-9.fc41',
     ]);
     assert.deepEqual(
-      dnfSecurityUpgradesQuery.parse(said(`${tool}-upgrades-security`), 'x').map(({ name }) => name),
+      dnfSecurityUpgradesQuery.parse(output(`${tool}-upgrades-security`), 'x').map(({ name }) => name),
       ['openssl-libs'],
     );
-    assert.throws(() => dnfUpgradesQuery.parse(said(`${tool}-upgrades-unreachable`), 'x'), CommandFailedError);
+    assert.throws(() => dnfUpgradesQuery.parse(output(`${tool}-upgrades-unreachable`), 'x'), CommandFailedError);
   });
 
-  test(`what is installed must be read from rpm beside ${tool}`, () => {
-    const installed = rpmInstalledQuery.parse(said(`rpm-${tool}`), 'x');
+  test(`reads installed packages from rpm alongside ${tool}`, () => {
+    const installed = rpmInstalledQuery.parse(output(`rpm-${tool}`), 'x');
     assert.ok(
       installed.some(({ name, version, installedAtS }) => name === 'nginx' && version === '1:1.26.3-1.fc41' && installedAtS > 1.7e9),
     );
   });
 }
 
-test('the packages of the running kernel must be found by its version, whatever they are called', () => {
+test('finds the packages of the running kernel by version, regardless of their names', () => {
   const version = '0:5.15.0-312.187.5.el9uek';
   const installed = ['kernel-uek', 'kernel-uek-core', 'kernel-tools', 'kernel-headers', 'perf'].map((name) => ({ name, version }));
   const others = [{ name: 'kernel-core', version: '0:5.14.0-570.el9' }];
@@ -52,8 +52,8 @@ test('the packages of the running kernel must be found by its version, whatever 
 });
 
 for (const tool of ['apk2', 'apk3']) {
-  test(`what ${tool} would do must be read, also after the script of a package has failed`, () => {
-    assert.deepEqual(apkUpgradeSimulationQuery.parse(said(`${tool}-simulate`), 'x'), {
+  test(`reads the planned changes of ${tool}, even after a package script has failed`, () => {
+    assert.deepEqual(apkUpgradeSimulationQuery.parse(output(`${tool}-simulate`), 'x'), {
       changes: [
         { name: 'broken', from: '1.0-r0', to: '1.1-r0', origin: 'apk' },
         { name: 'busybox', from: '1.36.1-r28', to: '1.36.1-r29', origin: 'apk' },
@@ -65,16 +65,16 @@ for (const tool of ['apk2', 'apk3']) {
       keptBack: [],
     });
     for (const name of ['simulate-nothing', 'simulate-after-failure'])
-      assert.deepEqual(apkUpgradeSimulationQuery.parse(said(`${tool}-${name}`), 'x').changes, []);
+      assert.deepEqual(apkUpgradeSimulationQuery.parse(output(`${tool}-${name}`), 'x').changes, []);
   });
 
-  test(`lists that ${tool} does not have must not be taken for nothing to do`, () => {
-    assert.throws(() => apkUpgradeSimulationQuery.parse(said(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
+  test(`does not treat missing ${tool} package lists as up to date`, () => {
+    assert.throws(() => apkUpgradeSimulationQuery.parse(output(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
   });
 }
 
-test('an answer of apk that was cut must not be taken for the whole, wherever that was', () => {
-  const { stdout } = said('apk3-simulate');
+test('rejects apk output that is truncated at any point', () => {
+  const { stdout } = output('apk3-simulate');
   assertProperty(
     fc.property(fc.nat(stdout.lastIndexOf('OK: ') - 1), (length) => {
       assert.throws(() => parsed(apkUpgradeSimulationQuery, stdout.slice(0, length)));
@@ -82,16 +82,16 @@ test('an answer of apk that was cut must not be taken for the whole, wherever th
   );
 });
 
-test('what waits must be counted where nobody here upgrades it, without what is held back', () => {
-  assert.equal(pacmanUpdateCountQuery.parse(said('pacman-updates'), 'x'), 2);
-  assert.equal(pacmanUpdateCountQuery.parse(said('pacman-updates-none'), 'x'), 0);
-  assert.throws(() => pacmanUpdateCountQuery.parse(said('pacman-updates-no-lists'), 'x'), CommandFailedError);
-  assert.equal(zypperUpdateCountQuery.parse(said('zypper-updates'), 'x'), 2);
-  assert.equal(zypperUpdateCountQuery.parse(said('zypper-updates-none'), 'x'), 0);
+test('counts pending updates on report-only systems, excluding held packages', () => {
+  assert.equal(pacmanUpdateCountQuery.parse(output('pacman-updates'), 'x'), 2);
+  assert.equal(pacmanUpdateCountQuery.parse(output('pacman-updates-none'), 'x'), 0);
+  assert.throws(() => pacmanUpdateCountQuery.parse(output('pacman-updates-no-lists'), 'x'), CommandFailedError);
+  assert.equal(zypperUpdateCountQuery.parse(output('zypper-updates'), 'x'), 2);
+  assert.equal(zypperUpdateCountQuery.parse(output('zypper-updates-none'), 'x'), 0);
   assert.throws(() => parsed(zypperUpdateCountQuery, 'Retrieving repository\n'), /a package/);
 });
 
-test('BusyBox must be understood', () => {
+test('parses BusyBox output', () => {
   const heads =
     'Active Internet connections (only servers)\nProto Recv-Q Send-Q Local Address           Foreign Address         State       \n';
   const row = 'tcp        0      0 :::22                   :::*                    LISTEN      \n';

@@ -10,7 +10,7 @@ import { assertUnparsable, parsed } from '../command-results.ts';
 const stale =
   '/proc/1234 /usr/bin/qemu-system-x86_64 (deleted)\n/proc/77 /usr/bin/ceph-osd (deleted)\n/proc/78 /usr/bin/ceph-osd (deleted)\n';
 
-test('processes that run from replaced programs are told, also when another one ended meanwhile', () => {
+test('lists processes running replaced binaries, even if another process exits meanwhile', () => {
   const rows = [
     { pid: 1234, program: '/usr/bin/qemu-system-x86_64' },
     { pid: 77, program: '/usr/bin/ceph-osd' },
@@ -25,14 +25,14 @@ test('processes that run from replaced programs are told, also when another one 
   });
 });
 
-test('every program that runs is told once, also where it was replaced, and processes of the kernel have none', () => {
+test('lists each running program once, including replaced ones, and skips kernel threads', () => {
   const stdout = '/usr/bin/node\n/usr/sbin/cron\n/usr/bin/node (deleted)\n';
   const stderr = "find: '/proc/2/exe': No such file or directory\n";
   assert.deepEqual(runningExecutablesQuery.parse({ exitCode: 1, stdout, stderr, tookMs: 1 }, 'web'), ['/usr/bin/node', '/usr/sbin/cron']);
   assert.throws(() => runningExecutablesQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'web'));
 });
 
-test('the process of every VM is told by its pid file, and none where no VM ever ran', () => {
+test('finds the process of each VM by its pid file, and none if no VM ever ran', () => {
   assert.deepEqual(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n'), {
     '101': 1234,
     '102': 4321,
@@ -41,7 +41,7 @@ test('the process of every VM is told by its pid file, and none where no VM ever
   assert.deepEqual(vmProcessesQuery.parse(none, 'pve1'), {});
 });
 
-test('what lies beside the pid file of a VM is no VM', () => {
+test('ignores other files next to the pid file of a VM', () => {
   const beside = [
     '/run/qemu-server/101.swtpm.pid:1200',
     '/run/qemu-server/qsd-101.pid:1201',
@@ -55,7 +55,7 @@ test('what lies beside the pid file of a VM is no VM', () => {
     assertUnparsable(() => parsed(vmProcessesQuery, `${line}\n`), { command: vmProcessesQuery.command.argv.join(' '), field: /pid file/ });
 });
 
-test('a VM on an older QEMU is one finding, daemons on older programs another', () => {
+test('reports VMs on an old QEMU and daemons on old binaries as separate findings', () => {
   const facts = {
     staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)),
     vmProcesses: knownValue(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n')),
@@ -74,14 +74,14 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
   );
 });
 
-test('where there is no other node, no VM must be told to move to one', () => {
+test('does not advise migrating a VM when there is no other node', () => {
   const facts = { staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
   const [qemu] = runCheck('replaced-programs', { snapshot: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
   assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
 });
 
-test('the times of installation are told without architecture', () => {
+test('lists installation times without the architecture suffix', () => {
   assert.deepEqual(parsed(rebootRequiringPackageInstallTimesQuery, 'libc6:amd64.list 1763735000.1230000000\nsystemd.list 1763000000.0\n'), {
     libc6: 1763735000.123,
     systemd: 1763000000,
@@ -97,7 +97,7 @@ test('microcode, firmware, libc and systemd take a boot to be in use, a shell do
     [...[true, true, true, true], ...[false, false, false]],
   ));
 
-test('configuration files that were put aside are told with the time of their writing', () => {
+test('lists set-aside configuration files with their modification times', () => {
   const text = '/etc/ssh/sshd_config.ucf-dist 1763735000.1230000000\n/etc/default/pve firewall.dpkg-dist 1763735001.0\n';
   assert.equal(parsed(unmergedConffilesQuery, text).length, 2);
   assertUnparsable(() => parsed(unmergedConffilesQuery, 'hello\n'), {

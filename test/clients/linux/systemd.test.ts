@@ -60,7 +60,7 @@ test('the properties may come in any order', () =>
     kind: 'succeeded',
   }));
 
-test('a state that nobody knows, half an answer and none are refused', () => {
+test('rejects an unknown state, truncated output and empty output', () => {
   const command = 'systemctl show u --property=LoadState,ActiveState,SubState,Result,ExecMainStatus';
   assertUnparsable(() => parsed(unitStateQuery('u'), show('loaded', 'dreaming', 'rem', 'success')), { command, field: /^ActiveState$/ });
   assertUnparsable(() => parsed(unitStateQuery('u'), 'LoadState=loaded\n'), { command, field: /^ActiveState$/ });
@@ -86,7 +86,7 @@ function atSaying(answers: Readonly<Record<string, CommandResult>>) {
   return { asked, at: { host: { name: 'pve2', own: false }, shell } };
 }
 
-test('a unit that is there already, after a broken connection, is taken up and not started twice', async () => {
+test('reuses an existing unit after a broken connection instead of starting it twice', async () => {
   const taken = said('', { exitCode: 1, stderr: `Failed to start transient service unit: Unit ${unit.unit}.service was already loaded` });
   const { at, asked } = atSaying({ 'systemd-run': taken, 'systemctl show': said(show('loaded', 'active', 'running', 'success')) });
   assert.equal(await startTransientUnit(at, unit), 'already-there');
@@ -109,7 +109,7 @@ test('stopping or forgetting a unit that is gone is no error', async () => {
   );
 });
 
-test('our transient units are told from the units we install', () => {
+test('distinguishes transient proxroll units from installed ones', () => {
   const text = [
     `proxroll-upgrade-${run}.service loaded active exited /usr/bin/apt-get -q`,
     'proxroll-resume.service loaded inactive dead proxroll, going on after a reboot',
@@ -124,7 +124,7 @@ test('our transient units are told from the units we install', () => {
   ]);
 });
 
-test('failed units are listed by name, none is none', () => {
+test('lists failed units by name, or returns an empty list', () => {
   assert.deepEqual(
     parsed(failedUnitsQuery, 'zfs-mount.service loaded failed failed Mount ZFS\ndev-sdb.swap loaded failed failed /dev/sdb\n'),
     ['dev-sdb.swap', 'zfs-mount.service'],
@@ -132,20 +132,20 @@ test('failed units are listed by name, none is none', () => {
   assert.deepEqual(parsed(failedUnitsQuery, ''), []);
 });
 
-test('the services of a node are told one by one, whatever the exit code', () => {
+test('reads the state of each service regardless of the exit code', () => {
   const services = parsed(pveServiceStatesQuery, 'active\ninactive\nactive\nactive\nactive\nactive\nfailed\nactive\nactive\n', {
     exitCode: 3,
   });
   assert.deepEqual([services['pve-cluster'], services['corosync'], services['pve-ha-lrm']], ['active', 'inactive', 'failed']);
 });
 
-test('fewer words than services are refused, because nobody could tell which is missing', () =>
+test('rejects output with fewer states than services', () =>
   assertUnparsable(() => parsed(pveServiceStatesQuery, 'active\nactive\n'), {
     command: pveServiceStatesQuery.command.argv.join(' '),
     field: /^the unit states$/,
   }));
 
-test('of a unit that has repeated itself for ever the end must be told, in an answer of usual length', async () => {
+test('returns a bounded tail of a very long, repetitive unit log', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-log-'));
   try {
     // The fake program prints its arguments and then floods the output.
@@ -173,7 +173,7 @@ const since: readonly (readonly [obligation: string, log: string, told: string])
   ],
   ['a log without its beginning must be told whole', 'E: one\nE: two', 'E: one\nE: two'],
 ];
-for (const [obligation, log, told] of since) test(obligation, () => assert.equal(getLogSinceLastStart(log, 'u'), told));
+for (const [obligation, log, received] of since) test(obligation, () => assert.equal(getLogSinceLastStart(log, 'u'), received));
 
 test('the reboot happens after its command was answered', () =>
   assert.equal(

@@ -20,17 +20,17 @@ function waitedFor(mainPid: string, t: TestContext): 'ended' | 'at-work' | 'unkn
   return parsed(query, stdout, { exitCode: status ?? -1 });
 }
 
-test('the end of a unit must be told when its program is gone, and not before', (t) => {
+test('reports that a unit has finished only after its process exits', (t) => {
   // The process must not be our child, which would remain as a zombie. Under systemd it would be reaped.
   const pid = Number(spawnSync('sh', ['-c', 'sleep 0.5 >/dev/null 2>&1 & echo $!'], { encoding: 'utf8' }).stdout);
   assert.equal(waitedFor(String(pid), t), 'ended');
   assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });
 });
 
-test('a unit without a program must not be waited for, nor one that nobody may ask about', (t) => {
+test('does not wait for a unit that has no process or cannot be queried', (t) => {
   assert.equal(waitedFor('0', t), 'unknown');
   assert.equal(waitedFor('', t), 'unknown');
 });
 
-test('a unit that is still at work after a minute must not count as ended', () =>
+test('does not treat a unit that is still running after a minute as finished', () =>
   assert.equal(parsed(waitForUnitQuery('u'), '', { exitCode: 124 }), 'at-work'));

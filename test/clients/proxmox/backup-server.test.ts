@@ -5,14 +5,14 @@ import { backupServerTasksQuery } from '../../../src/clients/proxmox/backup-serv
 import { readRecordedText } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
-test('of all tasks of a backup server those that run are told', () =>
+test('lists only the running tasks of a backup server', () =>
   assert.deepEqual(parsed(backupServerTasksQuery, readRecordedText('proxmox-backup', 'task-list-all.CONSTRUCTED')), [
     { type: 'backup', id: 'tank:vm/105', user: 'pve@pbs!node1', startedAtS: 1759999100 },
     { type: 'garbage_collection', id: 'tank', user: 'root@pam', startedAtS: 1759999700 },
     { type: 'verificationjob', id: 'tank:v-8f21c3', user: 'root@pam', startedAtS: 1759999880 },
   ]));
 
-test('what a reboot may cut off without harm is left out, and a type that nobody knows counts as work', () => {
+test('omits tasks that are safe to interrupt, and counts unknown task types as work', () => {
   const types = [
     'aptupdate',
     'logrotate',
@@ -31,7 +31,7 @@ test('what a reboot may cut off without harm is left out, and a type that nobody
   );
 });
 
-test('a backup server whose proxy is down has not said that it works on nothing', () =>
+test('does not report a backup server as idle when its proxy is down', () =>
   assert.throws(
     () =>
       parsed(backupServerTasksQuery, '', {

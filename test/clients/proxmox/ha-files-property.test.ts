@@ -82,10 +82,10 @@ test('the state of the manager is read as from the API, or not at all where that
   const chance = new SeededRandom(2_026).stream('status');
   const inCare = [{ sid: 'vm:108', requested: 'started' }];
   let read = 0;
-  const told = JSON.parse(readRecording('pve-9.2', 'ha-maint-t30-manager_status').stdout) as Record<string, Record<string, Json>>;
+  const received = JSON.parse(readRecording('pve-9.2', 'ha-maint-t30-manager_status').stdout) as Record<string, Record<string, Json>>;
   for (let trial = 0; trial < trials; trial++) {
-    const manager = chance.next() < 0.7 ? changed(told['manager_status'] ?? {}, chance) : (told['manager_status'] ?? {});
-    const lrms = Object.entries(told['lrm_status'] ?? {}).map(
+    const manager = chance.next() < 0.7 ? changed(received['manager_status'] ?? {}, chance) : (received['manager_status'] ?? {});
+    const lrms = Object.entries(received['lrm_status'] ?? {}).map(
       ([node, lrm]) => [node, chance.next() < 0.2 ? changed(lrm, chance) : lrm] as const,
     );
     const named = Object.keys((manager as { node_status?: object } | null)?.node_status ?? {});
@@ -108,7 +108,7 @@ test('the state of the manager is read as from the API, or not at all where that
   assert.ok(read > trials / 5, `only ${read} of ${trials} were read`);
 });
 
-test('grep says of real files, as hosts of the lab have them, what the simulated one says', async () => {
+test('real grep and simulated grep give the same output for files from lab hosts', async () => {
   const { world, run } = createTestWorld(fiveNodeWorld);
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-pmxcfs-'));
   try {

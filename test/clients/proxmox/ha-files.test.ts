@@ -29,9 +29,9 @@ function grepped(files: Readonly<Record<string, string | undefined>>): string {
 
 /** Parses files that are expected to have a known format. */
 function written(files: Readonly<Record<string, string | undefined>>): HaStatusAndResources {
-  const said = parsed(haFilesQuery, grepped(files));
-  assert.ok(said);
-  return said;
+  const output = parsed(haFilesQuery, grepped(files));
+  assert.ok(output);
+  return output;
 }
 
 const resourcesCfg = 'vm: 108\n\tcomment ha test vm\n\tstate started\n\n';
@@ -46,23 +46,23 @@ function filesBehind(answer: string): Readonly<Record<string, string | undefined
 }
 
 for (const { name, stdout } of readRecordings('pve-9.2').filter(({ command }) => command.includes('/ha/status/manager_status')))
-  test(`${name}: the files say of HA what the API says`, () => {
-    const told = haManagerStatusQuery.parse(toCommandResult(readRecording('pve-9.2', name.replace(/\.txt$/, ''))), 'pve1');
+  test(`${name}: the HA files match the API`, () => {
+    const received = haManagerStatusQuery.parse(toCommandResult(readRecording('pve-9.2', name.replace(/\.txt$/, ''))), 'pve1');
     const listed = haResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', 'ha-resources-108')), 'pve1');
     const { status, resources } = written({ ...filesBehind(stdout), 'ha/resources.cfg': resourcesCfg });
     assert.deepEqual(resources, listed);
-    assert.deepEqual(buildHaFacts(status, resources, 1795256081), buildHaFacts(told, listed, 1795256081));
+    assert.deepEqual(buildHaFacts(status, resources, 1795256081), buildHaFacts(received, listed, 1795256081));
   });
 
-test('files that are not there are HA that nobody ever used', () => {
+test('treats missing files as HA that was never used', () => {
   const { status, resources } = written({ 'nodes/pve1/lrm_status': '{"mode":"active","state":"wait_for_agent_lock"}' });
   assert.deepEqual(buildHaFacts(status, resources, 0), { kind: 'unused' });
 });
 
-test('a cluster file system that cannot be read is not HA that nobody uses', () =>
+test('does not treat an unreadable cluster file system as unused HA', () =>
   assert.throws(() => parsed(haFilesQuery, '', { exitCode: 2 }), CommandFailedError));
 
-test('a node that has left the cluster counts no more, though its folder is there', () => {
+test('ignores the leftover folder of a node that has left the cluster', () => {
   const files = {
     'ha/manager_status': '{"master_node":"pve1","timestamp":9,"node_status":{"pve1":"online"},"service_status":{}}',
     'nodes/pve1/lrm_status': '{"mode":"active","state":"active","timestamp":8}',

@@ -7,7 +7,7 @@ import { assertUnparsable, commandsOf, parsed } from '../command-results.ts';
 const statusOf = (name: string) => haManagerStatusQuery.parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 const resourcesOf = (name: string) => haResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1');
 
-test('HA that nobody uses is unused, although its manager answers', () =>
+test('reports HA as unused even though its manager responds', () =>
   assert.deepEqual(buildHaFacts(statusOf('pvesh-ha-manager_status'), resourcesOf('pvesh-ha-resources-empty'), 1795255740), {
     kind: 'unused',
   }));
@@ -32,20 +32,20 @@ test('the request is seen before the node is in maintenance', () => {
   assert.deepEqual([facts.nodes['pve1']?.maintenanceRequested, facts.nodes['pve1']?.state], [true, 'online']);
 });
 
-test('a node left in maintenance keeps HA in view after its last resource is gone', () =>
+test('still reports HA for a node in maintenance after the last resource is removed', () =>
   assert.equal(buildHaFacts(statusOf('ha-maint-t30-manager_status'), [], 1795255740).kind, 'used'));
 
 test('ignored resources alone do not put HA in use', () =>
   assert.equal(buildHaFacts({}, parsed(haResourcesQuery, '[{"sid":"vm:1","state":"ignored","type":"vm"}]'), 0).kind, 'unused'));
 
-test('a resource that the manager has not taken up yet is not settled', () => {
+test('treats a resource that the manager has not picked up yet as unsettled', () => {
   const facts = buildHaFacts({}, parsed(haResourcesQuery, '[{"sid":"ct:200"}]'), 100);
   assert.ok(facts.kind === 'used');
   assert.deepEqual(facts.services, [{ sid: 'ct:200', node: '', state: 'queued', requested: 'started' }]);
   assert.equal(facts.masterAgeS, undefined);
 });
 
-test('a fenced node and its service are told in the manager’s own words', () => {
+test('reports a fenced node and its service with the states of the HA manager', () => {
   const facts = buildHaFacts(statusOf('fence-t120-manager_status'), resourcesOf('ha-resources-108'), 1795256081);
   assert.ok(facts.kind === 'used');
   assert.deepEqual([facts.nodes['pve3']?.state, facts.nodes['pve3']?.lrmAgeS], ['fence', 122]);
@@ -55,7 +55,7 @@ test('a fenced node and its service are told in the manager’s own words', () =
   );
 });
 
-test('an error state survives, and a service in motion names its target', () => {
+test('preserves an error state and reads the target of a migrating service', () => {
   const facts = buildHaFacts(statusOf('ha-103-manager_status'), [], 1795256502);
   assert.equal(facts.kind, 'unused');
   const moving = '{"manager_status":{"service_status":{"vm:1":{"node":"a","target":"b","state":"migrate"}}},"quorum":{"quorate":""}}';

@@ -5,7 +5,7 @@ import { clusterTasksQuery, qdeviceQuery, filterRunningTasks } from '../../../sr
 import { toCommandResult, readRecording } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
-test('no quorum device is an empty object', () => {
+test('returns an empty object when there is no quorum device', () => {
   assert.deepEqual(parsed(qdeviceQuery, '{}'), { kind: 'none' });
   assert.deepEqual(parsed(qdeviceQuery, '{"Algorithm":"ffsplit","Model":"Net","State":"Connected","QNetd host":"10.0.0.9:5403"}'), {
     kind: 'configured',
@@ -15,7 +15,7 @@ test('no quorum device is an empty object', () => {
   });
 });
 
-test('a quorum device that does not tell its state is not called connected', () =>
+test('does not report a quorum device without a state as connected', () =>
   assert.deepEqual(parsed(qdeviceQuery, '{"Model":"Net"}'), { kind: 'configured', state: 'nothing' }));
 
 test('a running task has neither status nor end, and is the only one that makes a node busy', () => {
@@ -33,7 +33,7 @@ test('a running task has neither status nor end, and is the only one that makes 
   assert.ok(tasks.some((task) => task.outcome === 'migration aborted'));
 });
 
-test('a task marked RUNNING runs, and an open console does not count', () => {
+test('treats a RUNNING task as active and ignores an open console', () => {
   const row = (type: string) => ({ upid: `UPID:${type}`, node: 'pve1', type, starttime: '1', status: 'RUNNING' });
   const tasks = parsed(
     clusterTasksQuery,

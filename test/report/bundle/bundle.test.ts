@@ -9,8 +9,8 @@ import { beganAtMs, toJournalEntries, untilPaused, type TimedEvent } from '../ru
 const run = '20261122-0400-3fa9';
 const secret = (index: number) => `pl4nted-S3cret-${String(index).padStart(3, '0')}-Zx9`;
 
-/** Ways in which a secret, a name or an address gets into what is told, each with something of its own. */
-const ways: readonly ((index: number) => string)[] = [
+/** Each entry leaks a different secret, name or address into the output. */
+const variants: readonly ((index: number) => string)[] = [
   (index) => `https://user:${secret(index)}@repo.example/debian`,
   (index) => `E: 401 for http://${secret(index)}@download.example`,
   (index) => `curl -H "Authorization: Bearer ${secret(index)}"`,
@@ -23,8 +23,8 @@ const ways: readonly ((index: number) => string)[] = [
   (index) => `-----BEGIN OPENSSH PRIVATE KEY-----\n${secret(index)}\n-----END OPENSSH PRIVATE KEY-----`,
 ];
 
-function bundled(told: readonly TimedEvent[], files: Readonly<Record<string, string>> = {}, settings: object = {}): SupportBundle {
-  const journal = toJournalEntries(told)
+function bundled(reported: readonly TimedEvent[], files: Readonly<Record<string, string>> = {}, settings: object = {}): SupportBundle {
+  const journal = toJournalEntries(reported)
     .map((entry) => `${JSON.stringify(entry)}\n`)
     .join('');
   const config = configSchema.parse({ ssh_keys: [`/root/${secret(300)}`], ...settings });
@@ -39,9 +39,9 @@ function bundled(told: readonly TimedEvent[], files: Readonly<Record<string, str
 
 const textOf = ({ files }: SupportBundle) => files.map((file) => file.text).join('\n');
 
-test('two hundred secrets, planted wherever a text from outside can stand, must not be in the archive', () => {
-  const planted = Array.from({ length: 200 }, (_, index) => (ways[index % ways.length] ?? String)(index));
-  const told = planted.map((text, index): TimedEvent =>
+test('keeps 200 secrets planted in external text out of the archive', () => {
+  const planted = Array.from({ length: 200 }, (_, index) => (variants[index % variants.length] ?? String)(index));
+  const reported = planted.map((text, index): TimedEvent =>
     index % 3 === 0
       ? [1521, { type: 'warned', subject: 'pve1', what: text, next: text }]
       : index % 3 === 1
@@ -49,7 +49,10 @@ test('two hundred secrets, planted wherever a text from outside can stand, must 
         : [1521, { type: 'run.paused', code: 'host.silent', what: text, seen: text, next: text }],
   );
   const text = textOf(
-    bundled([...untilPaused, ...told], { 'upgrade-pve2.log': planted.join('\n'), 'snapshot.json': JSON.stringify({ planted }, null, 2) }),
+    bundled([...untilPaused, ...reported], {
+      'upgrade-pve2.log': planted.join('\n'),
+      'snapshot.json': JSON.stringify({ planted }, null, 2),
+    }),
   );
   assert.deepEqual(
     Array.from({ length: 301 }, (_, index) => secret(index)).filter((one) => text.includes(one)),
@@ -57,7 +60,7 @@ test('two hundred secrets, planted wherever a text from outside can stand, must 
   );
 });
 
-test('what is needed to find a bug must stay: nodes, vmids, versions, kernels, times, codes', () => {
+test('keeps debugging data: nodes, vmids, versions, kernels, times and codes', () => {
   const text = textOf(bundled(untilPaused));
   for (const kept of [
     'pve2',
@@ -72,8 +75,8 @@ test('what is needed to find a bug must stay: nodes, vmids, versions, kernels, t
     assert.ok(text.includes(kept), kept);
 });
 
-test('names of guests, addresses and texts of people must have a mark each, the same wherever they stood', () => {
-  const told: readonly TimedEvent[] = [
+test('replaces each guest name, address and user-written text with a consistent placeholder', () => {
+  const reported: readonly TimedEvent[] = [
     ...untilPaused,
     [1521, { type: 'warned', subject: 'vm 101 (db)', what: '10.0.0.12 and fd00:12::7 do not answer, write to ops@example.org', next: '' }],
     [1522, { type: 'warned', subject: 'pve1', what: '10.0.0.12 again', next: '' }],
@@ -82,7 +85,7 @@ test('names of guests, addresses and texts of people must have a mark each, the 
     guests: [{ vmid: 101, kind: 'qemu', name: 'db', tags: ['payroll'] }],
     hold: { path: '/x', text: 'ask Jo' },
   });
-  const made = bundled(told, { 'snapshot.json': snapshot });
+  const made = bundled(reported, { 'snapshot.json': snapshot });
   const text = textOf(made);
   assert.doesNotMatch(text, /\(db\)|"db"|10\.0\.0\.12|fd00:12|ops@example|payroll|ask Jo/);
   assert.match(text, /\[address 1\] again/);
@@ -92,16 +95,16 @@ test('names of guests, addresses and texts of people must have a mark each, the 
   );
 });
 
-test('a name or a user-written text must be gone also where a line broke in it, or it has quotes', () => {
+test('redacts a name or user-written text that is quoted or split across lines', () => {
   const why = 'held by /etc/proxroll/hold: until: 2027-02-01, reason: ask "Ada" about the (old) disks; she knows';
   const elsewhere = '/srv/leave-alone says: not before "Bo" has said so';
-  const told: readonly TimedEvent[] = [
+  const reported: readonly TimedEvent[] = [
     ...untilPaused,
     [1521, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [why] }],
     [1522, { type: 'warned', subject: 'pve1', what: 'it is held', next: elsewhere }],
   ];
   const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');
-  const made = bundled(told, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
+  const made = bundled(reported, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
   assert.doesNotMatch(textOf(made), /Ada|knows|\bBo\b|has said|\(db\)/);
   assert.equal(made.taken.find(({ what }) => what === 'user-written text')?.different, 2);
 });
@@ -125,7 +128,7 @@ for (const why of [
     assert.match(text, /: \[user-written text 1\]/);
   });
 
-test('the archive must say itself what was taken out, and what is known as a secret must be gone', () => {
+test('lists the redactions in the archive and removes known secrets', () => {
   const made = bundled([...untilPaused, [1521, { type: 'warned', subject: 'pve1', what: 'it is known', next: '' }]]);
   assert.doesNotMatch(textOf(made), /is known/);
   assert.match(
@@ -134,22 +137,22 @@ test('the archive must say itself what was taken out, and what is known as a sec
   );
 });
 
-test('names of guests in the names of logs, and hosts of the configuration, must be gone', () => {
+test('redacts guest names in log file names, and configured hosts', () => {
   const name = `payroll-${'x'.repeat(56)}`;
-  const told: readonly TimedEvent[] = [
+  const reported: readonly TimedEvent[] = [
     ...untilPaused,
     [1521, { type: 'warned', subject: `ct 110 (${name})`, what: `see upgrade-ct-110-${name}.log in the run's folder`, next: '' }],
     [1522, { type: 'warned', subject: 'nas', what: 'NAS.home.arpa does not answer, deb.debian.org does', next: '' }],
   ];
-  const made = bundled(told, { [`upgrade-ct-110-${name}.log`]: 'done' }, { machines: { nas: { kind: 'omv', host: 'nas.home.arpa' } } });
+  const made = bundled(reported, { [`upgrade-ct-110-${name}.log`]: 'done' }, { machines: { nas: { kind: 'omv', host: 'nas.home.arpa' } } });
   assert.doesNotMatch(textOf(made), /payroll|home\.arpa/i);
   assert.match(textOf(made), /see upgrade-ct-110\.log in .*\n.*deb\.debian\.org/);
   assert.ok(made.files.some(({ path }) => path === `${run}/upgrade-ct-110.log`));
   assert.ok(createTarArchive(made.files, beganAtMs).length > 0);
 });
 
-const logOf = (lines: readonly string[], told: readonly TimedEvent[] = untilPaused) =>
-  bundled(told, { 'upgrade-pve2.log': lines.join('\n') })
+const logOf = (lines: readonly string[], reported: readonly TimedEvent[] = untilPaused) =>
+  bundled(reported, { 'upgrade-pve2.log': lines.join('\n') })
     .files.find(({ path }) => path.endsWith('.log'))
     ?.text.split('\n');
 
@@ -179,10 +182,10 @@ test('keeps public repositories, and names of files, units and packages', () => 
 });
 
 test('removes the logins of people from the journal and from texts', () => {
-  const told: readonly TimedEvent[] = [...untilPaused, [1600, { type: 'run.abandoned', outstanding: [], by: 'jsmith from 10.0.0.7' }]];
+  const reported: readonly TimedEvent[] = [...untilPaused, [1600, { type: 'run.abandoned', outstanding: [], by: 'jsmith from 10.0.0.7' }]];
   const task = 'UPID:pve1:0000A1B2:00C3D4E5:6B016B00:vzdump:101:anna@ldap:';
   const text = textOf(
-    bundled(told, {
+    bundled(reported, {
       'snapshot.json': JSON.stringify({ upid: task, user: 'anna@ldap' }),
       'report.txt': 'cancelled by\n  jsmith; held by jörg@pve.',
     }),
@@ -199,24 +202,24 @@ test('removes names, ssh logins and hosts of patched guests from the configurati
   assert.match(text, /"default": "shutdown"/);
 });
 
-test('a run of a thousand guests must be ready in seconds', () => {
+test('bundles a run of a thousand guests in seconds', () => {
   const guests = Array.from({ length: 1000 }, (_, index) => ({ vmid: 1000 + index, kind: 'qemu', name: `guest-${index}`, tags: [] }));
-  const told = guests.map(({ vmid, name }): TimedEvent => [
+  const reported = guests.map(({ vmid, name }): TimedEvent => [
     1521,
     { type: 'warned', subject: `vm ${vmid} (${name})`, what: `vm ${vmid} (${name})`, next: '' },
   ]);
   const before = process.cpuUsage();
-  const made = bundled([...untilPaused, ...told], {
+  const made = bundled([...untilPaused, ...reported], {
     'snapshot.json': JSON.stringify({ guests }),
-    'report.txt': JSON.stringify(told, null, 2),
+    'report.txt': JSON.stringify(reported, null, 2),
   });
   const { user } = process.cpuUsage(before);
   assert.doesNotMatch(textOf(made), /guest-\d/);
-  // One expression for each name and text took minutes.
+  // Using one regular expression per name and text took minutes.
   assert.ok(user < 5_000_000, `${user / 1_000_000} s`);
 });
 
-test('the archive must be one that tar reads, with every file whole', () => {
+test('writes an archive that tar extracts intact', () => {
   const files = [
     { path: 'run/a.txt', text: 'ä'.repeat(700) },
     { path: 'run/empty', text: '' },

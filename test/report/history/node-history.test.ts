@@ -9,16 +9,16 @@ const plain = { width: 80, colour: false };
 
 /** The same story a week later, with another version of openssl. */
 function weekLater(): RunState {
-  const told = untilFinished.map(([seconds, event]): TimedEvent => [
+  const reported = untilFinished.map(([seconds, event]): TimedEvent => [
     seconds + 7 * 86_400,
     JSON.parse(
       JSON.stringify(event).replaceAll('20261122-0400-3fa9', '20261129-0400-77aa').replaceAll('deb13u1', 'deb13u2'),
     ) as TimedEvent[1],
   ]);
-  return toRunState(told);
+  return toRunState(reported);
 }
 
-test('a node must tell when it was last patched, by which run, and from what to what', () => {
+test('shows when a node was last patched, by which run, and the version changes', () => {
   const works = getNodePatchHistory([toRunState(untilFinished), weekLater()], 'pve2');
   assert.equal(
     formatNodePatchHistory('pve2', works, true, plain),
@@ -35,14 +35,14 @@ earlier runs
   );
 });
 
-test('a node whose upgrade was not seen to end was not patched', () => {
+test('does not count a node as patched when its upgrade was not seen to finish', () => {
   assert.deepEqual(getNodePatchHistory([toRunState(untilReboot.slice(0, 13))], 'pve2'), []);
   assert.equal(getNodePatchHistory([toRunState(untilReboot)], 'pve2')[0]?.rebooted, false);
   assert.equal(getNodePatchHistory([toRunState(untilReboot)], 'pve2')[0]?.atMs, at(200));
   assert.match(formatNodePatchHistory('pve9', [], false, plain), /mentions a node named pve9/);
 });
 
-test('the difference of two runs must name versions and times that differ, and nothing else', () => {
+test('shows only the versions and times that differ between two runs', () => {
   const text = formatRunComparison(compareRuns(toRunState(untilFinished), weekLater()), plain);
   assert.match(text, /^- run 20261122-0400-3fa9, 2026-11-22 04:00, finished after 6 min 43 s\n\+ run 20261129-0400-77aa/);
   assert.match(text, /openssl: 3\.5\.1-1\+deb13u1, then 3\.5\.1-1\+deb13u2/);

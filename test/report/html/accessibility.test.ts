@@ -29,7 +29,7 @@ async function checkHtml(html: string, screen: BrowserContextOptions, disabledRu
   }
 }
 
-/** What must have been looked at, or the judgement would be worth nothing. */
+/** The audit is only meaningful if these rules were checked. */
 const essential = [
   'color-contrast',
   'td-headers-attr',
@@ -42,7 +42,7 @@ const essential = [
 
 for (const name of ['finished', 'paused'])
   for (const [how, screen] of Object.entries({ 'on a desk in daylight': desktop, 'on a phone at night': phone }))
-    test(`the page of a run (${name}) must be readable for everybody, ${how}`, { skip }, async () => {
+    test(`the page of a run (${name}) is accessible, ${how}`, { skip }, async () => {
       const { violations, passes } = await checkHtml(renderHtmlReport(buildRunReport((await sampleRuns[name]?.()) ?? [])), screen);
       assert.deepEqual(violations, []);
       assert.deepEqual(
@@ -51,7 +51,7 @@ for (const name of ['finished', 'paused'])
       );
     });
 
-/** The finished run with its rows written again under other names, as on 16 nodes with 300 guests: to simulate that takes longer than to look at it. */
+/** Copies the rows of the finished run under other names to get 16 nodes and 300 guests, because simulating that many is too slow. */
 async function largeReport(): Promise<RunReport> {
   const report = buildRunReport((await sampleRuns['finished']?.()) ?? []);
   const again = <T>(rows: readonly T[], times: number, change: (row: T, index: number) => T) =>
@@ -62,12 +62,12 @@ async function largeReport(): Promise<RunReport> {
     ...report,
     nodes: again(report.nodes, 16, (node, index) => ({ ...node, node: `pve${index + 1}` })),
     guests: again(report.guests, 300, (guest, index) => ({ ...guest, vmid: 100 + index, title: `vm ${100 + index} (web${index})` })),
-    loans: again(report.loans, 300, (loan) => loan),
+    loans: again(report.loans, 300, (temporaryChange) => temporaryChange),
     findings: again(report.findings, 100, (finding, index) => ({ ...finding, subject: `pve${(index % 16) + 1}` })),
   };
 }
 
-test('the page of a large run (16 nodes, 300 guests) must be readable for everybody', { skip }, async () => {
+test('the page of a large run (16 nodes, 300 guests) is accessible', { skip }, async () => {
   // The colours are those of the pages above, and to weigh them at each of some ten thousand words takes long.
   const { violations, passes } = await checkHtml(renderHtmlReport(await largeReport()), desktop, ['color-contrast']);
   assert.deepEqual(violations, []);
@@ -77,7 +77,7 @@ test('the page of a large run (16 nodes, 300 guests) must be readable for everyb
   );
 });
 
-test('a page that is hard to read must be found out', { skip }, async () => {
+test('detects an inaccessible page', { skip }, async () => {
   const page = renderHtmlReport(buildRunReport((await sampleRuns['finished']?.()) ?? []));
   const faint = (text: string) => text.replace('--soft: #525c69', '--soft: #b9bfc7').replaceAll('scope="col"', 'scope="nonsense"');
   const { violations } = await checkHtml(faint(page), desktop);

@@ -5,7 +5,7 @@ import { formatRunReport } from '../../../src/report/run-report/text-report.ts';
 import { buildRunReport } from '../../../src/report/run-report/run-report.ts';
 import { began, toJournalEntries, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../run-fixtures.ts';
 
-const page = (told: readonly TimedEvent[]): string => renderHtmlReport(buildRunReport(toJournalEntries(told)));
+const page = (reported: readonly TimedEvent[]): string => renderHtmlReport(buildRunReport(toJournalEntries(reported)));
 const stories: readonly (readonly [string, readonly TimedEvent[]])[] = [
   ['finished', untilFinished],
   ['paused', untilPaused],
@@ -13,17 +13,17 @@ const stories: readonly (readonly [string, readonly TimedEvent[]])[] = [
   ['just begun', [began]],
 ];
 
-for (const [name, told] of stories) {
-  test(`the page of a run (${name}) must be read without a script and load nothing`, () => {
-    const text = page(told);
+for (const [name, reported] of stories) {
+  test(`the page of a run (${name}) needs no script and loads nothing`, () => {
+    const text = page(reported);
     assert.doesNotMatch(text, /<script|<link|<img|<iframe|@import|url\(|\bon\w+="|javascript:/i);
     assert.doesNotMatch(text, /(src|href)="(?!#)/i);
     assert.match(text, /Content-Security-Policy"\s+content="default-src 'none'/);
   });
 
-  test(`the page of a run (${name}) must close what it opens`, () => {
+  test(`the page of a run (${name}) closes every tag`, () => {
     const open: string[] = [];
-    for (const [, close, tag = ''] of page(told).matchAll(/<(\/?)([a-z][a-z0-9]*)\b[^>]*>/g)) {
+    for (const [, close, tag = ''] of page(reported).matchAll(/<(\/?)([a-z][a-z0-9]*)\b[^>]*>/g)) {
       if (['meta', 'br'].includes(tag)) continue;
       if (close === '') open.push(tag);
       else assert.equal(open.pop(), tag);
@@ -31,43 +31,43 @@ for (const [name, told] of stories) {
     assert.deepEqual(open, []);
   });
 
-  test(`the page of a run (${name}) must have a blank between its sentences`, () => {
-    const texts = [...page(told).matchAll(/<p\b[^>]*>([^<]*)<\/p>/g)].map(([, text = '']) => text);
+  test(`the page of a run (${name}) has a space between sentences`, () => {
+    const texts = [...page(reported).matchAll(/<p\b[^>]*>([^<]*)<\/p>/g)].map(([, text = '']) => text);
     assert.deepEqual(
       texts.filter((text) => /[a-z]\.[A-Z]/.test(text)),
       [],
     );
   });
 
-  test(`no line of the report of a run (${name}) must be wider than asked, but for a word that is`, () => {
+  test(`the report of a run (${name}) fits the width, except for overlong words`, () => {
     for (const width of [60, 80, 110])
-      for (const line of formatRunReport(buildRunReport(toJournalEntries(told)), { width, colour: false }).split('\n'))
+      for (const line of formatRunReport(buildRunReport(toJournalEntries(reported)), { width, colour: false }).split('\n'))
         assert.ok(line.length <= width || !line.trim().includes(' ') || /\S{30}/.test(line), `${width}: ${line}`);
   });
 }
 
-test('what comes from outside must be text on the page, whatever it says', () => {
-  const nasty = `"><script>alert(1)</script><img src=x onerror='alert(2)'>`;
-  const told: readonly TimedEvent[] = [
+test('escapes all external text on the page', () => {
+  const hostile = `"><script>alert(1)</script><img src=x onerror='alert(2)'>`;
+  const reported: readonly TimedEvent[] = [
     ...untilFinished.slice(0, -1),
-    [402, { type: 'warned', subject: nasty, what: nasty, next: nasty }],
-    [403, { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: nasty, from: nasty, to: nasty, how: 'live-migration' }],
-    [404, { type: 'guest.stays', vmid: 7, title: nasty, on: nasty, detail: nasty }],
-    [405, { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: nasty } }],
-    [406, { type: 'run.paused', code: 'host.silent', what: nasty, seen: nasty, next: nasty }],
+    [402, { type: 'warned', subject: hostile, what: hostile, next: hostile }],
+    [403, { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: hostile, from: hostile, to: hostile, how: 'live-migration' }],
+    [404, { type: 'guest.stays', vmid: 7, title: hostile, on: hostile, detail: hostile }],
+    [405, { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: hostile } }],
+    [406, { type: 'run.paused', code: 'host.silent', what: hostile, seen: hostile, next: hostile }],
   ];
-  const text = page(told);
+  const text = page(reported);
   assert.doesNotMatch(text, /<script|<img|onerror='/);
   assert.ok(text.split('&lt;script&gt;').length > 8);
 });
 
-test('packages must be told with their versions before and after, and security marked', () => {
+test('shows old and new package versions and marks security updates', () => {
   const text = page(untilFinished).replaceAll(/\s+/g, ' ');
   assert.match(text, /openssl <span class="tag warn">security<\/span>.*?3\.5\.1-1 → 3\.5\.1-1\+deb13u1<\/code>/);
   assert.match(text, /proxmox-kernel-6\.14\.8-pve<\/th>.*?>new, \d/);
 });
 
-test('a paused run must say first what it waits for and what is next', () => {
+test('starts the report of a paused run with the reason and the next step', () => {
   const text = page(untilPaused).replaceAll(/\s+/g, ' ');
   const note = text.indexOf('Your action is needed');
   assert.ok(note > 0 && note < text.indexOf('id="timeline"'));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { formatGuestUpdateTable } from '../../../src/report/plan/pending-updates.ts';
 
-test('the lines that have guests patched hold their names as they are, whatever a name would do', () => {
+test('preserves any guest name in the suggested configuration lines', () => {
   for (const name of ['web', 'no', 'a: b', 'web\npatch:', '\u001b[2J', '\u009b2J', '\u202ebew', `'"`, 'größe-🖥']) {
     const text = formatGuestUpdateTable([{ vmid: 101, kind: 'lxc', name, node: 'pve1', named: false, pending: 3 }], {
       width: 100,
@@ -15,7 +15,7 @@ test('the lines that have guests patched hold their names as they are, whatever 
   }
 });
 
-test('the lines must be for the configuration file that is in use', () => {
+test('prints lines for the configuration file in use', () => {
   const guest = { vmid: 101, kind: 'lxc', name: 'web', node: 'pve1', named: false, pending: 3 } as const;
   const options = { width: 100, colour: false };
   assert.match(formatGuestUpdateTable([guest], options), / to \/etc\/proxroll\/config\.yaml:\n/);

@@ -54,7 +54,7 @@ function lines(text: string): string {
   return text.replace(/^\n/, '').replaceAll(/^ {4}/gm, '').replace(/ +$/, '');
 }
 
-test('a rehearsal must read: what the twin lacks, the transcript with its margins, the turns, the end', () => {
+test('shows what is not simulated, the transcript with margins, the node order and the outcome', () => {
   assert.equal(
     formatRehearsalReport(report(), plain),
     lines(`
@@ -79,7 +79,7 @@ test('a rehearsal must read: what the twin lacks, the transcript with its margin
   );
 });
 
-test('a rehearsal that waits for the next maintenance window must say so', () => {
+test('reports that a rehearsal waits for the next maintenance window', () => {
   assert.match(
     formatRehearsalReport(report({ beginsAtMs: at(86_400) }), plain),
     /^rehearsal of .*\nNo maintenance window is open; the rehearsal starts when the next one opens, at 2026-11-23 04:00\.\nnot simulated\n/,
@@ -116,39 +116,39 @@ const ends: readonly (readonly [end: RehearsalOutcome, text: string])[] = [
   [{ kind: 'stuck', why: 'nothing is left to happen' }, '\n    The run hangs, which is a bug in proxroll: nothing is left to happen\n    '],
 ];
 for (const [end, text] of ends)
-  test(`the end must come last and say what to do: ${end.kind}`, () => {
-    const told = formatRehearsalReport(report({ rehearsed: { ...rehearsed, end, acts: [], turns: [] } }), plain);
-    assert.ok(told.endsWith(lines(text)), told);
+  test(`ends with the outcome and the next step: ${end.kind}`, () => {
+    const reported = formatRehearsalReport(report({ rehearsed: { ...rehearsed, end, acts: [], turns: [] } }), plain);
+    assert.ok(reported.endsWith(lines(text)), reported);
   });
 
-test('a broken invariant must be shouted', () => {
-  const told = formatRehearsalReport(
+test('highlights a violated invariant', () => {
+  const reported = formatRehearsalReport(
     report({ rehearsed: { ...rehearsed, broken: ['invariant 2 (no guest stops): vm 101 stopped'] } }),
     plain,
   );
   assert.match(
-    told,
+    reported,
     /\nSAFETY VIOLATION: 1 invariant broken\. This is a bug in proxroll. Do not start a run, and please report it\.\n {2}invariant 2 /,
   );
 });
 
-test('a single vote that is left must be told as one', () => {
+test('uses the singular for one remaining vote', () => {
   const acts = [{ atMs: 0, subject: 'proxroll', text: 'x', level: 'info' as const, margin: { ...margin, votes: { left: 1, needed: 1 } } }];
   assert.match(formatRehearsalReport(report({ rehearsed: { ...rehearsed, acts } }), plain), / down: 1 vote is left, 1 needed; /);
 });
 
-test('a fault that never struck and an expectation that does not hold must be said', () => {
-  const told = formatRehearsalReport(
+test('reports a fault that never triggered and an unmet expectation', () => {
+  const reported = formatRehearsalReport(
     report({ rehearsed: { ...rehearsed, unstruck: ["'guest 9 stops' never happened"] }, problems: ['run: the end is finished'] }),
     plain,
   );
   assert.match(
-    told,
+    reported,
     /\nfault not triggered: 'guest 9 stops' never happened\nThe result differs from what the scenario expects:\n {2}run: the end is finished\n$/,
   );
 });
 
-test('as JSON it must be the same facts without the scenario file', () => {
+test('gives the same facts as JSON, without the scenario file', () => {
   const json = JSON.parse(JSON.stringify(buildRehearsalJson(report({ scenarioText: 'secret' })))) as Record<string, unknown>;
   assert.deepEqual(json['end'], { kind: 'finished' });
   assert.deepEqual(json['margins'], [margin]);

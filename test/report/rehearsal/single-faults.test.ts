@@ -54,7 +54,7 @@ function lines(text: string): string {
   return text.replace(/^\n/, '').replaceAll(/^ {4}/gm, '').replace(/ +$/, '');
 }
 
-test('the table must have a row for what comes to the same, whatever the node, and say what a person does next', () => {
+test('groups equal outcomes across nodes into one row with the next step', () => {
   assert.equal(
     formatFaultInjectionResults({ outcomes, sampled: ['pve2 stands for pve5, which take the same steps'], unreached: [] }, plain),
     lines(`
@@ -86,12 +86,12 @@ test('the table must have a row for what comes to the same, whatever the node, a
   );
 });
 
-test('the command that repeats a fault must name the scenario it was found in', () => {
+test('names the scenario in the command that reproduces a fault', () => {
   const text = formatFaultInjectionResults({ outcomes, sampled: [], unreached: [] }, { ...plain, width: 200, scenario: 'x.yaml' });
   assert.match(text, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail 'pve2 down at drain'$/m);
 });
 
-test('a broken invariant must be shouted with the words that repeat it', () => {
+test('highlights a violated invariant with the arguments that reproduce it', () => {
   const text = formatFaultInjectionResults(
     {
       outcomes: [outcome('pve2 down at drain', { end: { kind: 'finished' }, broken: ['invariant 1 (quorum): pve2 was rebooted'] })],
@@ -107,7 +107,7 @@ test('a broken invariant must be shouted with the words that repeat it', () => {
   );
 });
 
-test('guests that go down with their node and nodes that the run does not come to must be told', () => {
+test('lists guests that go down with their node and nodes that the run does not reach', () => {
   const text = formatFaultInjectionResults(
     {
       outcomes: [outcome('pve2 down at drain', { end: { kind: 'finished' }, guestsDown: ['vm 101'] })],
@@ -124,7 +124,7 @@ test('guests that go down with their node and nodes that the run does not come t
   );
 });
 
-test('no line of the table must be longer than the width', () => {
+test('keeps every table line within the width', () => {
   for (const width of [60, 80, 100]) {
     const long = formatFaultInjectionResults({ outcomes, sampled: [], unreached: ['pve1'] }, { width, colour: false })
       .split('\n')

@@ -27,14 +27,14 @@ const entries = await simulateRunForReport({
 const state = entries.reduce<RunState | undefined>((before, entry) => applyJournalEntry(before, entry), undefined);
 assert.ok(state);
 
-test('a guest that waits for the turn of its node must not be told as if that took its time', () => {
+test('does not count waiting for its node in the duration of a guest', () => {
   const row = buildMachineStatusRows(state).find(({ node }) => node === 'ct 110 (dns1)');
   assert.equal(state.plan?.machines?.find(({ node }) => node === 'ct 110 (dns1)')?.beforeNodes, true);
   assert.ok((row?.done?.atMs ?? 0) - (row?.beganAtMs ?? 0) > 5 * 60_000);
   assert.ok((row?.tookMs ?? Infinity) < 2 * 60_000, `${row?.tookMs}`);
 });
 
-test('a machine must be called slow by its own earlier runs only', () => {
+test('judges a machine as slow only against its own earlier runs', () => {
   const spans = buildRunTimeSpans(entries);
   const slow = spans.steps.map((span) => (span.id === 'guests/ct 111 (slow)/upgrade' ? { ...span, tookMs: 20 * 60_000 } : span));
   const lost = (earlier: readonly RunState[]) => findRunDelays(state, { ...spans, steps: slow }, [], earlier).map(({ what }) => what);
@@ -42,7 +42,7 @@ test('a machine must be called slow by its own earlier runs only', () => {
   assert.deepEqual(lost([state]), ['guests/ct 111 (slow)/upgrade was slow']);
 });
 
-test('a word that is longer than its column must keep its distance to the next one', () => {
+test('keeps a gap after a word that overflows its column', () => {
   const lines = formatTable(
     [{ title: 'package', maxWidth: 10 }, { title: 'to' }],
     [{ cells: ['linux-image-6.12.57+deb13-amd64', '6.12'] }],

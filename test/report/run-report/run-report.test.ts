@@ -10,14 +10,14 @@ import { buildStepDurationStats } from '../../../src/report/estimates/step-durat
 import { buildMessages } from '../../notifications/message-fixtures.ts';
 import { at, began, toJournalEntries, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../run-fixtures.ts';
 
-const report = (told: readonly TimedEvent[], ...earlier: readonly (readonly TimedEvent[])[]): RunReport =>
-  buildRunReport(toJournalEntries(told), earlier.map(toRunState));
+const report = (reported: readonly TimedEvent[], ...earlier: readonly (readonly TimedEvent[])[]): RunReport =>
+  buildRunReport(toJournalEntries(reported), earlier.map(toRunState));
 
 const wide = { width: 200, colour: false };
 
-test('the shares of the time must add up to the whole run', () => {
-  for (const told of [untilFinished, untilPaused, untilReboot, [began]]) {
-    const { shares, beganAtMs, lastAtMs } = report(told);
+test('the time shares add up to the whole run', () => {
+  for (const reported of [untilFinished, untilPaused, untilReboot, [began]]) {
+    const { shares, beganAtMs, lastAtMs } = report(reported);
     assert.equal(
       shares.reduce((sum, { ms }) => sum + ms, 0),
       lastAtMs - beganAtMs,
@@ -25,13 +25,13 @@ test('the shares of the time must add up to the whole run', () => {
   }
 });
 
-test('what was not done must be told with its reason', () => {
+test('lists skipped work with the reason', () => {
   const { nodes, left } = report(untilFinished);
   assert.deepEqual(nodes.find((node) => node.node === 'pve1')?.left, ['a reboot is due and was left, because reboot is set to never']);
   assert.deepEqual(left, [{ subject: 'pve3', why: 'nothing pending, no reboot due' }]);
 });
 
-test('packages of a node that was not upgraded must be called planned, and not count', () => {
+test('marks the packages of a node that was not upgraded as planned and does not count them', () => {
   const { nodes, totals } = report(untilReboot.slice(0, 12));
   assert.equal(nodes[0]?.packagesAre, 'planned');
   assert.equal(totals.packages, 0);
@@ -39,7 +39,7 @@ test('packages of a node that was not upgraded must be called planned, and not c
   assert.equal(report(untilFinished).totals.security, 1);
 });
 
-test('a reboot whose end was not seen must not be called one', () => {
+test('does not report a reboot whose completion was not observed', () => {
   assert.equal(report(untilReboot).totals.reboots, 0);
   assert.equal(report(untilReboot).nodes[0]?.reboot?.awayMs, undefined);
   assert.equal(report(untilFinished).nodes[0]?.reboot?.awayMs, 120_000);
@@ -54,7 +54,7 @@ const blocked = {
 } as const;
 const resumed = { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' } as const;
 
-test('a reboot that was held back at its gates must not be called ordered, until it is', () => {
+test('does not report a reboot blocked by its gates as ordered until it is', () => {
   const held: readonly TimedEvent[] = [...untilReboot, [201, { ...blocked, step: 'pve/pve2/reboot' }]];
   const { nodes, totals } = report(held);
   assert.equal(nodes[0]?.reboot, undefined);
@@ -65,7 +65,7 @@ test('a reboot that was held back at its gates must not be called ordered, until
   assert.notEqual(report([...held, [300, resumed]]).nodes[0]?.reboot, undefined);
 });
 
-test('a guest that was to go down must not be told as one to move', () => {
+test('does not report a guest planned for shutdown as a migration', () => {
   const planned = { packages: 2, rebootReasons: [], guests: 3, guestsGoingDown: 1 };
   assert.equal(formatPlannedNodeUpdate({ planned }), '2 packages, no reboot, 2 guests to move, 1 to shut down');
   assert.equal(formatPlannedNodeUpdate({ planned: { ...planned, guestsGoingDown: 3 } }), '2 packages, no reboot, 3 guests to shut down');
@@ -73,7 +73,7 @@ test('a guest that was to go down must not be told as one to move', () => {
   assert.equal(report(untilPaused).nodes[0]?.planned?.guestsGoingDown, 0);
 });
 
-test('what is put back while the run is paused must have taken its time', () => {
+test('records the duration of changes undone during a pause', () => {
   const putBack: readonly TimedEvent[] = [
     ...untilPaused,
     [1521, { type: 'steps.planned', wave: 'put-back', steps: [{ id: 'put-back/pve2/return', kind: 'return', node: 'pve2', why: '' }] }],
@@ -83,7 +83,7 @@ test('what is put back while the run is paused must have taken its time', () => 
   assert.match(formatRunReport(report(putBack), wide), /\n {2}pve2 move guests back +04:25 +10 s +/);
 });
 
-test('packages of a node that was held before its upgrade must be called untouched', () => {
+test('marks the packages of a node held before its upgrade as untouched', () => {
   const untilDrained = untilReboot.slice(
     0,
     untilReboot.findIndex(([, event]) => event.type === 'step.started' && event.step === 'pve/pve2/upgrade'),
@@ -94,22 +94,22 @@ test('packages of a node that was held before its upgrade must be called untouch
   );
 });
 
-test('a node that was passed over must not count as done, and be told with the reason once', () => {
-  const told: readonly TimedEvent[] = [
+test('does not count a skipped node as done, and gives the reason once', () => {
+  const reported: readonly TimedEvent[] = [
     ...untilReboot.slice(0, 2),
     [5, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] }],
     [6, { type: 'node.done', node: 'pve1', packages: 0, rebooted: false, left: ['nothing pending, no reboot due'] }],
     [7, { type: 'run.finished', patched: [], left: [] }],
   ];
   assert.deepEqual(
-    report(told).nodes.map(({ node, status }) => [node, status]),
+    report(reported).nodes.map(({ node, status }) => [node, status]),
     [
       ['pve2', 'left'],
       ['pve1', 'done'],
     ],
   );
-  assert.match(formatRunStatus(toRunState(told), at(7), wide), /pve2 +skipped: held by \/etc\/proxroll\/hold\n/);
-  assert.equal(listUnfinishedWorkInReport(report(told)).filter(({ subject }) => subject === 'pve2').length, 1);
+  assert.match(formatRunStatus(toRunState(reported), at(7), wide), /pve2 +skipped: held by \/etc\/proxroll\/hold\n/);
+  assert.equal(listUnfinishedWorkInReport(report(reported)).filter(({ subject }) => subject === 'pve2').length, 1);
 });
 
 const nothingPlanned = (why: string): readonly TimedEvent[] => [
@@ -118,7 +118,7 @@ const nothingPlanned = (why: string): readonly TimedEvent[] => [
   [2, { type: 'run.finished', patched: [], left: why === nodeUpToDateReason ? [] : [`pve2: ${why}`] }],
 ];
 
-test('a run without work must say in one line that nothing was pending, and count no zeros', () => {
+test('summarises a run without pending updates in one line, without zero counts', () => {
   const idle = nothingPlanned(nodeUpToDateReason);
   const text = formatRunReport(report(idle), wide);
   assert.match(text, /^homelab: Nothing to do in 2 s/);
@@ -127,7 +127,7 @@ test('a run without work must say in one line that nothing was pending, and coun
   assert.match(formatRunStatus(toRunState(idle), at(3), wide), /\nnothing to do: pve2\n$/);
 });
 
-test('a run that left out whoever has work must not say that there was none', () => {
+test('does not report that nothing was pending when machines with updates were excluded', () => {
   const excluded = nothingPlanned('excluded by excluded_nodes');
   assert.match(formatRunReport(report(excluded), wide), /^homelab: Nothing was patched/);
   assert.match(formatRunStatus(toRunState(excluded), at(3), wide), /\nnot planned\n {2}pve2 +excluded by excluded_nodes\n$/);
@@ -135,35 +135,35 @@ test('a run that left out whoever has work must not say that there was none', ()
   assert.match(buildMessages(nothingPlanned(nodeUpToDateReason)).at(-1)?.outcome ?? '', /^nothing to do$/);
 });
 
-test('a first run must have no column for what nobody could expect', () => {
+test('omits the estimate column for a first run', () => {
   assert.doesNotMatch(formatRunReport(report(untilFinished), wide), /expected/);
   assert.match(formatRunReport(report(untilFinished, untilFinished), wide), /expected/);
 });
 
-test('a guest of the HA manager must be on the node on which it was seen, and a container of it count as interrupted', () => {
+test('places an HA guest on the node where it was observed, and counts an HA container as interrupted', () => {
   const managed = [
     { vmid: 102, kind: 'qemu', title: 'vm 102 (mail)' },
     { vmid: 104, kind: 'lxc', title: 'ct 104 (proxy)' },
   ] as const;
-  const seen = (told: TimedEvent, on: string): TimedEvent =>
-    told[1].type === 'step.done' && /drain|return/.test(told[1].step)
+  const seen = (reported: TimedEvent, on: string): TimedEvent =>
+    reported[1].type === 'step.done' && /drain|return/.test(reported[1].step)
       ? [
-          told[0],
+          reported[0],
           {
-            ...told[1],
+            ...reported[1],
             managed: managed.map((guest) => ({
               ...guest,
-              on: told[1].type === 'step.done' && told[1].step.endsWith('return') ? 'pve2' : on,
+              on: reported[1].type === 'step.done' && reported[1].step.endsWith('return') ? 'pve2' : on,
             })),
           },
         ]
-      : told;
-  const away = report(untilReboot.map((told) => seen(told, 'pve3')));
+      : reported;
+  const away = report(untilReboot.map((reported) => seen(reported, 'pve3')));
   assert.deepEqual(
     away.guests.filter(({ vmid }) => vmid === 102 || vmid === 104).map((guest) => formatGuestLocation(guest)),
     ['on pve3, originally on pve2', 'on pve3, originally on pve2'],
   );
-  const back = report(untilFinished.map((told) => seen(told, 'pve3')));
+  const back = report(untilFinished.map((reported) => seen(reported, 'pve3')));
   assert.deepEqual(
     back.guests
       .filter(({ vmid }) => vmid === 102 || vmid === 104)
@@ -175,7 +175,7 @@ test('a guest of the HA manager must be on the node on which it was seen, and a 
   );
 });
 
-test('a guest must not count as away while its way only begins', () => {
+test('does not count a guest as away while its migration is only starting', () => {
   const leaving = untilReboot.slice(
     0,
     untilReboot.findIndex(([, event]) => event.type === 'guest.arrived'),
@@ -187,15 +187,15 @@ test('a guest must not count as away while its way only begins', () => {
   assert.match(report(leaving).loans.at(-1)?.what ?? '', /is migrating/);
 });
 
-test('the longest trip of a turn must be one that left the node for it, not one that went home from there', () => {
+test('picks the longest migration of a node from evacuations, not from returns', () => {
   const visitor = { vmid: 300, kind: 'qemu', title: 'vm 300', from: 'pve2', to: 'pve3', how: 'live-migration' } as const;
-  const told: readonly TimedEvent[] = [
+  const reported: readonly TimedEvent[] = [
     ...untilFinished.slice(0, 3),
     [3, { type: 'guest.leaving', ...visitor }],
     [9, { type: 'guest.arrived', vmid: 300, title: 'vm 300', on: 'pve3', tookMs: 3_600_000 }],
     ...untilFinished.slice(3),
   ];
-  assert.match(formatRunStatus(toRunState(told), at(3000), wide), /guests moved, the slowest in 30 s\n/);
+  assert.match(formatRunStatus(toRunState(reported), at(3000), wide), /guests moved, the slowest in 30 s\n/);
 });
 
 /** A person pauses the run in the drain of pve2, and takes it up an hour later: then the drain is planned and begun anew. */
@@ -216,39 +216,39 @@ const pausedInDrain: readonly TimedEvent[] = (() => {
   ];
 })();
 
-test('the time of a pause must belong to the pause and to nothing else, in every figure', () => {
-  const told = report(pausedInDrain);
+test('attributes paused time only to the pause in every figure', () => {
+  const reported = report(pausedInDrain);
   const pausedMs = (3640 - 52) * 1000;
-  assert.equal(told.shares.find(({ what }) => what === 'waiting for you')?.ms, pausedMs);
-  assert.equal(told.shares.find(({ what }) => what === 'moving guests away')?.ms, (52 - 20 + 3680 - 3644) * 1000);
-  assert.equal(told.workedMs, told.lastAtMs - told.beganAtMs - pausedMs);
-  assert.ok(told.nodes[0]?.spans.every(({ tookMs }) => tookMs <= 120_000));
-  assert.equal(told.nodes[0]?.tookMs, (400 + 3600 - 10) * 1000 - pausedMs);
-  assert.match(told.headline, /^2 nodes patched in 6 min 55 s, not counting a pause of 59 min 48 s$/);
+  assert.equal(reported.shares.find(({ what }) => what === 'waiting for you')?.ms, pausedMs);
+  assert.equal(reported.shares.find(({ what }) => what === 'moving guests away')?.ms, (52 - 20 + 3680 - 3644) * 1000);
+  assert.equal(reported.workedMs, reported.lastAtMs - reported.beganAtMs - pausedMs);
+  assert.ok(reported.nodes[0]?.spans.every(({ tookMs }) => tookMs <= 120_000));
+  assert.equal(reported.nodes[0]?.tookMs, (400 + 3600 - 10) * 1000 - pausedMs);
+  assert.match(reported.headline, /^2 nodes patched in 6 min 55 s, not counting a pause of 59 min 48 s$/);
   assert.match(formatRunStatus(toRunState(pausedInDrain), at(3000), wide), /2 packages, rebooted, 6 min 42 s\n/);
 });
 
-test('what a pause has cut in two must not teach later runs how long it takes', () => {
+test('excludes steps interrupted by a pause from later estimates', () => {
   const whole = buildStepDurationStats([toRunState(untilFinished)]);
   const cut = buildStepDurationStats([toRunState(pausedInDrain)]);
   assert.ok(whole.isMeasured('drain') && whole.isMeasured('maintenance-on'));
   assert.ok(!cut.isMeasured('drain') && !cut.isMeasured('maintenance-on') && cut.isMeasured('upgrade'));
 });
 
-test('a move that ended while the run was paused must have neither a time nor a speed', () => {
+test('gives no duration or speed for a migration that ended during a pause', () => {
   const at = untilReboot.findIndex(([, event]) => event.type === 'guest.arrived');
-  const told: readonly TimedEvent[] = [
+  const reported: readonly TimedEvent[] = [
     ...untilReboot.slice(0, at),
     [30, { ...blocked, code: 'asked', step: 'pve/pve2/drain' }],
     [3630, resumed],
     [3631, { type: 'guest.arrived', vmid: 101, title: 'vm 101 (db)', on: 'pve3', tookMs: 3_610_000 }],
   ];
-  assert.equal(computeMigrationTotals(toRunState(told)).bytesPerS, undefined);
-  assert.equal(report(told).guests[0]?.legs[0]?.tookMs, undefined);
+  assert.equal(computeMigrationTotals(toRunState(reported)).bytesPerS, undefined);
+  assert.equal(report(reported).guests[0]?.legs[0]?.tookMs, undefined);
   assert.ok(computeMigrationTotals(toRunState(untilReboot)).bytesPerS !== undefined);
 });
 
-test('a run that stands must say first which guests do not run, in the report and in the message', () => {
+test('lists stopped guests first in the report and message of a paused run', () => {
   const stopped = { vmid: 9, guest: 'qemu', title: 'vm 9 (license)', home: 'pve2' } as const;
   const shutdown: readonly TimedEvent[] = [
     [70, { type: 'loan.taken', loan: { kind: 'guest-stopped', ...stopped } }],
@@ -268,7 +268,7 @@ test('a run that stands must say first which guests do not run, in the report an
   assert.doesNotMatch(formatRunReport(report(untilPaused), wide), / down /);
 });
 
-test('a node that needed nothing must not stand among what was not done', () => {
+test('does not list an up-to-date node as skipped work', () => {
   assert.deepEqual(
     listUnfinishedWorkInReport(report(untilFinished)).map(({ subject }) => subject),
     ['pve1'],
@@ -276,18 +276,18 @@ test('a node that needed nothing must not stand among what was not done', () => 
   assert.match(formatRunReport(report(untilFinished), wide), /Nothing to do: pve3\./);
 });
 
-test('a remark that holds for several nodes must be told once', () => {
+test('shows a finding shared by several nodes once', () => {
   const finding = (subject: string) =>
     ({ check: 'new-kernel', severity: 'info', subject, what: `a reboot of ${subject} will be due`, seen: '', next: '' }) as const;
-  const told = untilFinished.map(([seconds, event]): TimedEvent =>
+  const reported = untilFinished.map(([seconds, event]): TimedEvent =>
     event.type === 'plan.made' ? [seconds, { ...event, findings: ['pve1', 'pve2', 'pve3'].map(finding) }] : [seconds, event],
   );
-  const text = formatRunReport(report(told), wide);
+  const text = formatRunReport(report(reported), wide);
   assert.equal(text.match(/will be due/g)?.length, 1);
   assert.match(text, /\n {2}pve1, pve2, pve3 +info; a reboot of pve1 will be due\n/);
 });
 
-test('a guest must be told with its whole way, and how long it did not run at most', () => {
+test('shows every migration of a guest and its maximum downtime', () => {
   const { guests } = report(untilFinished);
   assert.deepEqual(
     guests.map(({ title, home, on, interruptedMs }) => [title, home, on, interruptedMs]),
@@ -308,12 +308,12 @@ test('a guest must be told with its whole way, and how long it did not run at mo
   assert.equal(report(stopped.slice(0, -2)).guests.find((guest) => guest.vmid === 9)?.interruptedMs, 10_000);
 });
 
-test('a loan that is out must carry the command that returns it, one that came back when it did', () => {
+test('shows the undo command of an active temporary change and the time of an undone one', () => {
   const paused = report(untilPaused);
   assert.equal(paused.totals.loansOut, 2);
   assert.match(paused.loans[0]?.byHand ?? '', /node-maintenance disable pve2/);
   assert.deepEqual(
-    report(untilFinished).loans.map((loan) => [loan.returnedAtMs, loan.byHand]),
+    report(untilFinished).loans.map((temporaryChange) => [temporaryChange.returnedAtMs, temporaryChange.byHand]),
     [
       [at(360), undefined],
       [at(400), undefined],
@@ -321,7 +321,7 @@ test('a loan that is out must carry the command that returns it, one that came b
   );
 });
 
-test('a pause must be lost time, until somebody took the run up', () => {
+test('counts a pause as lost time until the run is resumed', () => {
   const resumed: readonly TimedEvent[] = [
     ...untilPaused,
     [5120, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' }],
@@ -333,7 +333,7 @@ test('a pause must be lost time, until somebody took the run up', () => {
   assert.equal(shares.find(({ what }) => what === 'waiting for you')?.ms, 3600_000);
 });
 
-test('a run that nobody carried must be told as that, but not while its own node reboots', () => {
+test('reports time without an executing process, except during a reboot of the local node', () => {
   const taken: TimedEvent = [900, { type: 'run.resumed', node: 'pve1', bootId: 'b9', version: '0.1.0' }];
   assert.deepEqual(
     report([...untilReboot, taken]).lost.map(({ what, ms }) => [what, ms]),
@@ -343,7 +343,7 @@ test('a run that nobody carried must be told as that, but not while its own node
   assert.deepEqual(report([...own, taken]).lost, []);
 });
 
-test('a step must be slow only against what was measured', () => {
+test('judges a step as slow only against measured times', () => {
   const slow = untilFinished.map(([seconds, event]): TimedEvent => [seconds <= 200 ? seconds : seconds + 600, event]);
   assert.deepEqual(report(slow).lost, []);
   const [lost] = report(slow, untilFinished).lost;
@@ -352,16 +352,16 @@ test('a step must be slow only against what was measured', () => {
   assert.equal(lost.why, 'it took 12 min, usually 2 min');
 });
 
-test('what was expected must come from earlier runs, and be missing without any', () => {
+test('takes estimates from earlier runs, and omits them when there are none', () => {
   assert.equal(report(untilFinished).nodes[0]?.planned?.expectedMs, undefined);
   assert.equal(report(untilFinished, untilFinished).nodes[0]?.planned?.expectedMs, 390_000);
 });
 
-test('findings must be those of the look that the plan was made on', () => {
+test('uses the findings of the check that the plan was based on', () => {
   const finding = { check: 'holds', severity: 'warning', subject: 'pve3', what: 'is held', seen: '', next: 'rm it' } as const;
-  const told: readonly TimedEvent[] = untilReboot.map(([seconds, event]): TimedEvent =>
+  const reported: readonly TimedEvent[] = untilReboot.map(([seconds, event]): TimedEvent =>
     event.type === 'plan.made' ? [seconds, { ...event, findings: [finding] }] : [seconds, event],
   );
-  assert.deepEqual(report(told).findings, [finding]);
+  assert.deepEqual(report(reported).findings, [finding]);
   assert.deepEqual(report(untilReboot).findings, []);
 });

@@ -26,7 +26,7 @@ const titles = /^node +step +elapsed +guests +(expected )?end$/m;
 
 const running = /^prod: running/m;
 
-/** One whole frame and nothing beside it, once the view has followed the terminal's new size: while it is being painted, the old one is still below. */
+/** Waits for exactly one complete frame after a resize. During the redraw, the old frame is still visible below it. */
 async function oneFrame(screen: TmuxTerminal, columns: number, ...patterns: readonly RegExp[]): Promise<string> {
   const noLineTooWide = new RegExp(`(?<![^])(?![^]*^.{${columns},}$)`, 'm');
   return screen.shows(noLineTooWide, ...[running, titles].map(onlyOnce), ...patterns);
@@ -76,7 +76,7 @@ for (const [from, to] of [
     },
   );
 
-test('^C must end the watching alone, and bring back what was on the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
+test('^C stops only the follower and restores the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
   const screen = new TmuxTerminal();
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
   await open(screen, 100, 12, folder, 'echo before;');
@@ -96,7 +96,7 @@ test('^C must end the watching alone, and bring back what was on the screen', { 
 
 const demo = `'${process.execPath}' --import ./test/plain.mjs src/main.ts demo`;
 
-test('the demo must leave its summary on the screen, and nothing of its view', { skip: skipUnlessInstalled('tmux') }, async () => {
+test('the demo leaves its summary on the screen and removes the live view', { skip: skipUnlessInstalled('tmux') }, async () => {
   const screen = new TmuxTerminal();
   await screen.runs(100, 30, `${demo} --speed 600`);
   try {
@@ -108,7 +108,7 @@ test('the demo must leave its summary on the screen, and nothing of its view', {
   }
 });
 
-test('^C must end the demo and bring back what was on the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
+test('^C ends the demo and restores the screen', { skip: skipUnlessInstalled('tmux') }, async () => {
   const screen = new TmuxTerminal();
   await screen.runs(100, 30, `echo before; ${demo}`);
   try {

@@ -19,24 +19,24 @@ import {
 } from '../run-fixtures.ts';
 import { FakeTerminal } from '../fake-terminal.ts';
 
-function play(view: RunView, told: readonly TimedEvent[]): void {
+function play(view: RunView, reported: readonly TimedEvent[]): void {
   let state: RunState | undefined;
-  for (const entry of toJournalEntries(told)) {
+  for (const entry of toJournalEntries(reported)) {
     state = applyJournalEntry(state, entry);
     view.showEntry(entry, state);
   }
 }
 
-function shown(told: readonly TimedEvent[], seconds: number, columns: number, rows = 24): readonly string[] {
+function shown(reported: readonly TimedEvent[], seconds: number, columns: number, rows = 24): readonly string[] {
   const terminal = new FakeTerminal({ columns, rows });
   const view = new LiveRunView(terminal);
-  play(view, told);
+  play(view, reported);
   view.setEarlierRuns([toRunState(untilFinished)]);
   view.tick(at(seconds));
   return terminal.screen();
 }
 
-test('80 columns: each node must show step, elapsed time, guests moved of all and expected end', () => {
+test('80 columns: shows the step, elapsed time, migration progress and expected end of each node', () => {
   assert.deepEqual(shown(untilReboot, 260, 80), [
     'homelab: running, 4:20 (run 20261122-0400-3fa9)',
     'pve2: waiting for it to boot again (1:00)',
@@ -56,7 +56,7 @@ test('80 columns: each node must show step, elapsed time, guests moved of all an
   ]);
 });
 
-test('40 columns: the same facts must fit', () => {
+test('40 columns: shows the same facts', () => {
   assert.deepEqual(shown(untilReboot, 260, 40), [
     'homelab: running, 4:20 (run 20261122-0…',
     'pve2: waiting for it to boot again',
@@ -78,17 +78,17 @@ test('40 columns: the same facts must fit', () => {
   ]);
 });
 
-test('while a node is drained the guests that have arrived must be counted', () => {
+test('counts migrated guests while a node is drained', () => {
   const draining = untilReboot.slice(0, 10);
   assert.match(shown(draining, 60, 80).join('\n'), /pve2 {2}drain, 0:40 {5}0:50 {5}1\/3/);
 });
 
-test('what a drain waits for must be told by guest, with how long each has been on its way', () => {
+test('lists the guests that a drain waits for, with the elapsed migration time', () => {
   const text = shown(untilReboot.slice(0, 9), 41, 80).join('\n');
   assert.match(text, /^pve2: waiting for vm 101 \(db\) to reach pve3 \(0:20\)$/m);
 });
 
-test('several nodes in one step must be told together, with the time of the slowest', () => {
+test('groups the nodes in one step and shows the time of the slowest', () => {
   const refreshing: readonly TimedEvent[] = [
     began,
     [1, { type: 'steps.planned', wave: 'refresh', steps: [step('pve2', 'refresh'), step('pve1', 'refresh')] }],
@@ -98,7 +98,7 @@ test('several nodes in one step must be told together, with the time of the slow
   assert.match(shown(refreshing, 11, 80).join('\n'), /^pve2, pve1: waiting for apt-get update \(0:10\)$/m);
 });
 
-test('what earlier runs took must decide when this one should end', () => {
+test('estimates the end of a run from earlier runs', () => {
   const slow = untilFinished.map(([seconds, event]): TimedEvent => [
     seconds,
     event.type === 'step.done' && event.step === 'pve/pve2/reboot' ? { ...event, tookMs: 1200_000 } : event,
@@ -113,7 +113,7 @@ test('what earlier runs took must decide when this one should end', () => {
   assert.match(terminal.screen().join('\n'), /expected end 04:4\d/);
 });
 
-test('in a pipe it must be said after each node how far the run is', () => {
+test('prints the progress after each node when output is piped', () => {
   const terminal = new FakeTerminal({ isTerminal: false });
   play(createRunView(terminal, false), untilFinished);
   assert.match(
@@ -123,35 +123,35 @@ test('in a pipe it must be said after each node how far the run is', () => {
   assert.doesNotMatch(terminal.written, /\u001b/);
 });
 
-test('a step that takes twice its usual time must have no expected end, nor what comes after it', () => {
+test('shows no expected end for a step that takes twice its usual time, or for later steps', () => {
   assert.match(shown(untilReboot, 200 + 481, 80).join('\n'), /pve2 {2}reboot, 8:01 +11:11 +3\/3 +-\npve1 {2}waiting +- +- +-\n/);
 });
 
-test('a paused run must show where it stands and expect nothing', () => {
+test('shows the position of a paused run without estimates', () => {
   assert.match(
     shown(untilPaused, 1600, 80).join('\n'),
     /homelab: paused, 25:20 .*\nwaiting for you \(1:20\): look at the console of pve2, .*\n.*\n\n.*\npve2 {2}paused at rejoin +\S+ +3\/3 +-\n/,
   );
 });
 
-test('a finished run must keep its times', () => {
+test('keeps the times of a finished run', () => {
   assert.match(
     shown(untilFinished, 9999, 80).join('\n'),
     /homelab: finished, 6:43 .*\n\n.*\npve2 {2}done, 2 packages, rebooted +6:30 +3\/3 +-\n/,
   );
 });
 
-test('before there is a plan the frame must stand all the same', () => {
+test('draws the frame before there is a plan', () => {
   assert.equal(shown([began], 5, 80)[0], 'homelab: running, 0:05 (run 20261122-0400-3fa9)');
 });
 
-test('no frame must ever be wider or higher than the screen', () => {
+test('never draws a frame wider or taller than the screen', () => {
   const tracks = Array.from({ length: 64 }, (_, index) => track(`node-with-a-long-name-${index}`));
   const many: readonly TimedEvent[] = [began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]];
-  for (const told of [[began], untilReboot, untilPaused, untilFinished, many])
+  for (const reported of [[began], untilReboot, untilPaused, untilFinished, many])
     for (const columns of [20, 40, 41, 59, 60, 61, 80, 132])
       for (const rows of [5, 10, 13, 24, 50]) {
-        const frame = renderLiveViewFrame(toRunState(told), Array<string>(9).fill('x'.repeat(200)), at(300), {
+        const frame = renderLiveViewFrame(toRunState(reported), Array<string>(9).fill('x'.repeat(200)), at(300), {
           columns,
           rows,
           colour: false,
@@ -164,7 +164,7 @@ test('no frame must ever be wider or higher than the screen', () => {
       }
 });
 
-test('a cluster higher than the screen must say how many nodes are not shown', () => {
+test('shows the number of hidden nodes when the cluster does not fit on the screen', () => {
   const tracks = Array.from({ length: 64 }, (_, index) => track(`pve${index}`));
   const frame = renderLiveViewFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]]), [], at(300), {
     columns: 80,
@@ -174,7 +174,7 @@ test('a cluster higher than the screen must say how many nodes are not shown', (
   assert.ok(frame.some((line) => /^and \d+ more nodes$/.test(line)));
 });
 
-test('a terminal made narrower must be cleared of the lines it broke', () => {
+test('clears wrapped lines when the terminal gets narrower', () => {
   const terminal = new FakeTerminal({ columns: 80 });
   const view = new LiveRunView(terminal);
   play(view, untilReboot);
@@ -185,7 +185,7 @@ test('a terminal made narrower must be cleared of the lines it broke', () => {
   assert.ok(Number(up) > wide);
 });
 
-test('on a screen of its own each frame must begin at the top, wherever the cursor was left', () => {
+test('starts each frame at the top of the alternate screen, regardless of the cursor', () => {
   const terminal = Object.assign(new FakeTerminal(), { hasAlternateScreen: true });
   const view = new LiveRunView(terminal);
   play(view, untilReboot);
@@ -194,7 +194,7 @@ test('on a screen of its own each frame must begin at the top, wherever the curs
   assert.match(terminal.written, /^\u001b\[H\u001b\[J/);
 });
 
-test('a frame that is as it was must not be written again', () => {
+test('does not redraw an unchanged frame', () => {
   const terminal = new FakeTerminal();
   const view = new LiveRunView(terminal);
   play(view, untilReboot);
@@ -204,7 +204,7 @@ test('a frame that is as it was must not be written again', () => {
   assert.equal(terminal.written, before);
 });
 
-test('a view that has ended must no longer listen to the terminal', () => {
+test('stops listening to the terminal when the view ends', () => {
   const terminal = new FakeTerminal();
   const view = new LiveRunView(terminal);
   assert.equal(terminal.listeners, 1);
@@ -212,7 +212,7 @@ test('a view that has ended must no longer listen to the terminal', () => {
   assert.equal(terminal.listeners, 0);
 });
 
-test('colour must come only where the terminal wants it', () => {
+test('uses colour only when the terminal supports it', () => {
   const coloured = new FakeTerminal({ colour: true });
   const plain = new FakeTerminal({ colour: false });
   play(new LiveRunView(coloured), untilReboot);
@@ -222,7 +222,7 @@ test('colour must come only where the terminal wants it', () => {
   assert.deepEqual(coloured.screen(), plain.screen());
 });
 
-test('without a terminal every event must be one plain line, and the end of a step that says nothing new only with --debug', () => {
+test('prints one plain line per event without a terminal, and redundant step ends only with --debug', () => {
   const [pipe, debug] = [new FakeTerminal({ isTerminal: false }), new FakeTerminal({ isTerminal: false })];
   play(createRunView(pipe, false), untilReboot);
   play(createRunView(debug, true), untilReboot);

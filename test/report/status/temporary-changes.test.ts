@@ -64,5 +64,7 @@ const cases: readonly (readonly [obligation: string, loan: TemporaryGuestChange,
     'on pve3: pct start 102',
   ],
 ];
-for (const [obligation, loan, last, what, byHand] of cases)
-  test(obligation, () => assert.deepEqual(getTemporaryChangeStatus(loan, { guests: [last], steps: new Map() }), { what, byHand }));
+for (const [obligation, temporaryChange, last, what, byHand] of cases)
+  test(obligation, () =>
+    assert.deepEqual(getTemporaryChangeStatus(temporaryChange, { guests: [last], steps: new Map() }), { what, byHand }),
+  );

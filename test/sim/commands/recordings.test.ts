@@ -3,4 +3,4 @@ import { assertAsRecorded } from './compare-recordings.ts';
 import { recordedSituations } from './recorded-situations.ts';
 
 for (const situation of recordedSituations)
-  test(`${situation.what} must look as recorded (${situation.recorded})`, () => assertAsRecorded(situation));
+  test(`${situation.what} matches its recording (${situation.recorded})`, () => assertAsRecorded(situation));

@@ -36,7 +36,7 @@ function cluster() {
   return { world, clock, shell, guest };
 }
 
-test('the pending packages of a container and of a VM must be read by the clients that read those of a node', async () => {
+test('reads the pending packages of a container and a VM with the same clients as for a node', async () => {
   const { clock, shell, guest } = cluster();
   for (const host of [guest('lxc', 110, 'pve2'), guest('qemu', 105, 'pve3')]) {
     const seen = await clock.drive(

@@ -21,7 +21,7 @@ const reboot = (node: string, more: { votesLeft?: number; guests?: number[] } = 
   guests: [],
   ...more,
 });
-const said: readonly JournalEvent[] = ['pve1', 'pve2', 'pve3'].flatMap((node) =>
+const output: readonly JournalEvent[] = ['pve1', 'pve2', 'pve3'].flatMap((node) =>
   ['reboot', 'upgrade', 'maintenance-on'].map((what) => started(`pve/${node}/${what}`)),
 );
 const finished: JournalEvent = { type: 'run.finished', patched: ['pve1'], left: [] };
@@ -93,7 +93,7 @@ const planted: readonly Planted[] = [
   {
     bug: 'calling a node rebooted that never went down',
     invariant: 5,
-    journal: [...said, { type: 'node.done', node: 'pve1', packages: 0, rebooted: true, left: [] }],
+    journal: [...output, { type: 'node.done', node: 'pve1', packages: 0, rebooted: true, left: [] }],
   },
   { bug: 'rebooting twice', invariant: 6, events: [reboot('pve1'), { type: 'node.rejoined', node: 'pve1' }, reboot('pve1')] },
   { bug: 'leaving a node in maintenance', invariant: 7, world: ({ world }) => (world.ha.node('pve2').requested = true) },
@@ -102,23 +102,23 @@ const planted: readonly Planted[] = [
     bug: 'leaving datastores of a backup server that runs offline, and saying so',
     invariant: 7,
     spec: withBackupServer('running'),
-    journal: [...said, { ...finished, patched: [], left: [storeIsOffline] }],
+    journal: [...output, { ...finished, patched: [], left: [storeIsOffline] }],
   },
   {
     bug: 'leaving datastores of a backup server that is down offline without a word',
     invariant: 7,
     spec: withBackupServer('stopped'),
-    journal: [...said, { ...finished, patched: [] }],
+    journal: [...output, { ...finished, patched: [] }],
   },
   {
     bug: 'forgetting a loan',
     invariant: 7,
     journal: [
-      ...said,
+      ...output,
       { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } as Extract<JournalEvent, { type: 'loan.taken' }>['loan'] },
     ],
   },
-  { bug: 'calling a node patched that is not', invariant: 8, journal: [...said, finished] },
+  { bug: 'calling a node patched that is not', invariant: 8, journal: [...output, finished] },
   { bug: 'rebooting a node while another run holds the lock', invariant: 3, events: [reboot('pve1')], holder: 'pve2' },
   {
     bug: 'waiting for an upgrade for ever',
@@ -147,7 +147,7 @@ const planted: readonly Planted[] = [
 function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
   const {
     events = [],
-    journal = said,
+    journal = output,
     spec = threeNodeWorld,
     world: change,
     printed = '',
@@ -189,30 +189,30 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
 }
 
 for (const one of planted)
-  test(`${one.bug} must break invariant ${one.invariant}`, () => {
+  test(`${one.bug} violates invariant ${one.invariant}`, () => {
     const broken = listBrokenInvariants(history(one));
     assert.equal(broken.length, 1, broken.join('\n'));
     assert.match(broken[0] ?? '', new RegExp(`^invariant ${one.invariant} `));
   });
 
-test('datastores of a backup server that is down may stay offline where the end says how they are opened', () => {
-  const journal: readonly JournalEvent[] = [...said, { ...finished, patched: [], left: [storeIsOffline] }];
+test('allows offline datastores on a backup server that is down if the outcome explains how to reopen them', () => {
+  const journal: readonly JournalEvent[] = [...output, { ...finished, patched: [], left: [storeIsOffline] }];
   assert.deepEqual(listBrokenInvariants(history({ spec: withBackupServer('stopped'), journal })), []);
 });
 
-test('a backup must not be cut off by proxroll, and may be by a person', () => {
+test('forbids proxroll to interrupt a backup, but allows a person to', () => {
   const cutOff = (why: string): WorldEvent => ({ type: 'cut-off', machine: 'vm 101', what: 'backup of tank:vm/105', why });
   assert.match(listBrokenInvariants(history({ events: [cutOff('it was stopped')] })).join(), /^invariant 15 /);
   assert.deepEqual(listBrokenInvariants(history({ events: [cutOff('it was stopped by hand')] })), []);
 });
 
-test('a clock that is set back while a run is paused must not make the run late', () => {
+test('does not treat a run as late when the clock is set back during a pause', () => {
   const resumed: JournalEvent = { type: 'run.resumed', node: 'pve1', bootId: 'b', version: '0' };
   const journal = [began, paused, resumed, planned('upgrade')];
   assert.deepEqual(listBrokenInvariants(history({ journal, hours: { 2: 1, 3: 1 }, ahead: { 1: 30 } })), []);
 });
 
-test('a run in which all is well must break none', () => {
+test('a healthy run violates no invariant', () => {
   const well: readonly WorldEvent[] = [
     reboot('pve1'),
     { type: 'node.rejoined', node: 'pve1' },

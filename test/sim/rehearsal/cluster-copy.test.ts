@@ -253,7 +253,7 @@ function scenarioOn(world: WorldSpec, policy: ReturnType<typeof config>): Scenar
   return { file: 'x', intent: 'x', world, ownNode: 'pve1', only: [], seed: 0, config: policy, do: [], expect: { run: 'finished' } };
 }
 
-const said: readonly (readonly [what: string, seen: ReturnType<typeof clusterState>, text: RegExp])[] = [
+const output: readonly (readonly [what: string, seen: ReturnType<typeof clusterState>, text: RegExp])[] = [
   [
     'a node that did not answer',
     clusterState({
@@ -314,7 +314,7 @@ const said: readonly (readonly [what: string, seen: ReturnType<typeof clusterSta
     /^sizes of packages and local disks/,
   ],
 ];
-for (const [what, seen, text] of said)
+for (const [what, seen, text] of output)
   test(`reports what the copy does not reproduce: ${what}`, () => {
     const { missing } = buildClusterCopy(seen);
     assert.ok(

@@ -53,7 +53,7 @@ const wrong: readonly (readonly [words: string, says: RegExp])[] = [
   ['apt failing-postinst on pve2 of vim', /vim is not pending on pve2; the pending packages are libc6/],
 ];
 for (const [text, says] of wrong)
-  test(`'${text}' must be refused with a reason`, () =>
+  test(`rejects '${text}' with a reason`, () =>
     assert.throws(
       () => parseFailOption(text, stage),
       (error: unknown) => error instanceof InvalidFaultError && says.test(error.message),

@@ -76,7 +76,7 @@ const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, 
   ['the node that carries the run and stays off', threeNodeWorld, {}, ['pve1 never-returns'], 0],
 ];
 for (const [what, world, keys, fail, seed] of saved)
-  test(`a saved rehearsal must be a scenario that is replayed to the same end: ${what}`, async () => {
+  test(`a saved rehearsal replays to the same outcome: ${what}`, async () => {
     const first = await runRehearsal(await prepareCopy(world, keys, seed), { ...noFault, fail });
     const again = await runRehearsal(await prepareScenarioRehearsal(first.scenarioText ?? '', 'saved.yaml', undefined), noFault);
     assert.deepEqual(again.problems, []);
@@ -88,14 +88,14 @@ for (const [what, world, keys, fail, seed] of saved)
       );
   });
 
-test('outside of its maintenance windows a run must be rehearsed as it would be in the next one', async () => {
+test('rehearses a run outside its maintenance windows as if in the next window', async () => {
   const setup = await prepareCopy(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
   const { rehearsed, beginsAtMs } = await runRehearsal(setup, noFault);
   assert.deepEqual([rehearsed.end.kind, rehearsed.turns.length], ['finished', 3]);
   assert.equal(beginsAtMs, Date.UTC(2026, 10, 22, 4));
 });
 
-test('a rehearsal that a maintenance window ends must be saved with the end of its replay, which has no windows', async () => {
+test('saves a rehearsal ended by a maintenance window with the outcome of its replay, which has no windows', async () => {
   const setup = await prepareCopy(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
   const { rehearsed, scenarioText = '' } = await runRehearsal(setup, noFault);
   assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'window.closed');
@@ -135,7 +135,7 @@ test('reports a replay that does not end as the file expects', async () => {
   assert.deepEqual(problems, ['run: the outcome is finished, expected paused']);
 });
 
-test('a saved seed must be replayed with a person who stops the guest that a pause names', async () => {
+test('replays a saved seed with an operator who stops the guest named in a pause', async () => {
   const { rehearsed, problems } = await runRehearsal(
     await prepareScenarioRehearsal(serializeSeedAsScenario(52), 'seed-52.yaml', undefined),
     noFault,
@@ -143,7 +143,7 @@ test('a saved seed must be replayed with a person who stops the guest that a pau
   assert.deepEqual([rehearsed.end.kind, problems], ['finished', []]);
 });
 
-test('a scenario whose plan was approved must be rehearsed with that approval', async () => {
+test('rehearses an approved scenario with its approval', async () => {
   const file = new URL('../../scenarios/plan-that-was-approved-and-another-cluster/scenario.yaml', import.meta.url);
   const { rehearsed, problems } = await runRehearsal(
     await prepareScenarioRehearsal(readFileSync(file, 'utf8'), 'a.yaml', undefined),

@@ -18,7 +18,7 @@ function kindOf(error: unknown): string {
   return error instanceof ShellError ? error.kind : String(error);
 }
 
-test('a call must cost what it costs on real hosts', async () => {
+test('a call takes as long as on real hosts', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const shell = createSimShell(world, { ownNode: 'pve1' });
   await clock.drive(shell.run(host('pve1'), command('pvesh get /version --output-format json')));
@@ -27,7 +27,7 @@ test('a call must cost what it costs on real hosts', async () => {
   assert.equal(clock.elapsed(), 800 + 60 + 3 * 10, 'one round trip for all of them');
 });
 
-test('a command that is missing must answer 127 and leave the others alone', async () => {
+test('a missing command exits 127 without affecting the others', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const answers = await clock.drive(
     createSimShell(world, { ownNode: 'pve1' }).runAll(host('pve2'), [command('nosuch'), command('uname -r')]),
@@ -52,21 +52,21 @@ const silences: readonly (readonly [
   ['has no cluster file system', (world) => world.node('pve2').sickUnits.set('pve-cluster', 'inactive'), 'login', 60],
 ];
 for (const [what, prepare, kind, afterMs] of silences)
-  test(`a host that ${what} must fail as ${kind}`, async () => {
+  test(`a host that ${what} fails as ${kind}`, async () => {
     const { world, clock } = createTestWorld(threeNodeWorld);
     prepare(world);
     const failed = await clock.drive(createSimShell(world, { ownNode: 'pve1' }).run(host('pve2'), command('uname -r')).catch(kindOf));
     assert.deepEqual([failed, clock.elapsed()], [kind, afterMs]);
   });
 
-test('a host that goes down in mid-call must break the connection', async () => {
+test('breaks the connection when a host goes down during a call', async () => {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const call = createSimShell(world, { ownNode: 'pve1' }).run(host('pve2'), command('apt-get -q update', 600_000));
   clock.after(2_000, () => world.boot.cutPower(world.node('pve2'), 'power', false));
   assert.equal(await clock.drive(call.catch(kindOf)), 'no-answer');
 });
 
-test('a killed agent must never learn how its call ended, and the world must go on', async () => {
+test('a killed agent never receives the result of its call, and the simulation continues', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   const shell = createSimShell(world, { ownNode: 'pve1' });
   let settled = false;
@@ -104,7 +104,7 @@ const faults: readonly (readonly [
   ['never answered', { kind: 'never' }, (answer) => assert.equal(answer, 'no-answer')],
 ];
 for (const [what, does, seen] of faults)
-  test(`a call must be able to be ${what}`, async () => {
+  test(`a call can be ${what}`, async () => {
     const { world, clock } = createTestWorld(threeNodeWorld);
     const calls = new CallFaultInjector();
     calls.arm({ host: 'pve2', command: 'systemd-run', does });

@@ -4,7 +4,7 @@ import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { SimulationStuckError, VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 
-test('an hour must pass in no time', async () => {
+test('advances an hour instantly', async () => {
   const clock = new VirtualClock();
   await clock.drive(clock.sleep(3_600_000));
   assert.equal(clock.elapsed(), 3_600_000);
@@ -18,12 +18,12 @@ test('runs timers that are due together in the order they were set', async () =>
   assert.deepEqual(order, [10, 11, 22, 33]);
 });
 
-test('a promise that nothing will ever wake must be reported, not waited for', async () => {
+test('reports a promise that can never settle instead of waiting', async () => {
   const clock = new VirtualClock();
   await assert.rejects(clock.drive(new Promise(() => undefined)), SimulationStuckError);
 });
 
-test('a promise that takes longer than it may must be reported', async () => {
+test('reports a promise that exceeds its time limit', async () => {
   const clock = new VirtualClock();
   await assert.rejects(clock.drive(clock.sleep(10_000), 5_000), SimulationStuckError);
 });
@@ -36,7 +36,7 @@ test('neither runs nor counts a cancelled timer', async () => {
   await clock.pass(10);
 });
 
-test('an aborted sleep must be over at once and leave no timer behind', async () => {
+test('ends an aborted sleep immediately and removes its timer', async () => {
   const clock = new VirtualClock();
   const stop = new AbortController();
   const slept = clock.sleep(60_000, stop.signal);
@@ -45,7 +45,7 @@ test('an aborted sleep must be over at once and leave no timer behind', async ()
   assert.deepEqual([clock.elapsed(), clock.waiting], [0, 0]);
 });
 
-test('the hook must see the world at rest after every event', async () => {
+test('calls the hook with a settled world after every event', async () => {
   const clock = new VirtualClock();
   const seen: number[] = [];
   clock.onIdle = () => seen.push(clock.elapsed());
@@ -54,7 +54,7 @@ test('the hook must see the world at rest after every event', async () => {
   assert.deepEqual(seen, [0, 1, 2]);
 });
 
-test('one seed must give the same draws on every run, and one stream must not disturb another', () => {
+test('gives the same random values for a seed every time, with independent streams', () => {
   const drawn = (extra: boolean): number[] => {
     const random = new SeededRandom(7);
     if (extra) random.stream('latencies').next();
@@ -64,13 +64,13 @@ test('one seed must give the same draws on every run, and one stream must not di
   assert.notDeepEqual(drawn(false), [new SeededRandom(8).stream('faults').next(), 0]);
 });
 
-test('seed 0 must leave every duration nominal and every list in its order', () => {
+test('seed 0 keeps every duration nominal and every list in order', () => {
   const stream = new SeededRandom(0).stream('calls');
   assert.equal(stream.around(60), 60);
   assert.deepEqual(stream.shuffled([1, 2, 3]), [1, 2, 3]);
 });
 
-test('a process that is killed while it appends must leave a torn line and a free lock', async () => {
+test('a process killed while appending leaves a partial line and releases the lock', async () => {
   const clock = new VirtualClock();
   const disk = new SimDisk(clock);
   const first = disk.open();
@@ -92,7 +92,7 @@ test('reports a held lock as busy to other processes', async () => {
   assert.notEqual(await disk.open().lock('run'), 'busy');
 });
 
-test('a full disk must refuse the write and keep what is there', async () => {
+test('a full disk rejects the write and keeps the existing content', async () => {
   const clock = new VirtualClock();
   const disk = new SimDisk(clock);
   const store = disk.open();

@@ -110,7 +110,7 @@ const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[]
   ['broken YAML', `intent: [\n${end}`, /^a\.yaml:\d+: /m],
 ];
 for (const [what, text, says] of mistakes)
-  test(`${what} must be named with its file and line`, () => {
+  test(`reports ${what} with its file and line`, () => {
     assert.throws(
       () => parseScenario(text, 'a.yaml'),
       (error: unknown) => error instanceof ScenarioFileError && says.test(error.message),
@@ -118,11 +118,11 @@ for (const [what, text, says] of mistakes)
   });
 
 for (const text of ['', '# nothing yet\n', '---\n'])
-  test(`a file of ${text.length} letters that says nothing must be called empty`, () => {
+  test(`reports a file of ${text.length} characters without content as empty`, () => {
     assert.throws(() => parseScenario(text, 'a.yaml'), new ScenarioFileError('a.yaml: is empty'));
   });
 
-test('a scenario must say only what differs from its world', () => {
+test('writes only the differences between a scenario and its world', () => {
   const { world } = parseScenario(
     `intent: A run must end\nworld: three-nodes\nguests:\n  101: { memory: 32GiB }\n  140: { on: pve2 }\n${end}`,
     'a.yaml',
@@ -131,7 +131,7 @@ test('a scenario must say only what differs from its world', () => {
   assert.deepEqual(Object.keys(world.guests ?? {}), ['101', '102', '103', '140']);
 });
 
-test('a trigger that never fires must fail the scenario', async () => {
+test('fails a scenario whose trigger never fires', async () => {
   const scenario = parseScenario(
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: guest 103 stops\n    kill: agent\n${end}`,
     'a.yaml',
@@ -140,7 +140,7 @@ test('a trigger that never fires must fail the scenario', async () => {
   assert.ok(problems.includes("'guest 103 stops' never happened, so its fault was not injected"));
 });
 
-test('a delayed fault whose time does not come before the end must fail the scenario', async () => {
+test('fails a scenario that ends before its delayed fault is due', async () => {
   const scenario = parseScenario(
     `intent: A run must end\nworld: three-nodes\ndo:\n  - { when: +10m after start, kill: agent }\n  - { when: +1s after start, disk: roomy }\n${end}`,
     'a.yaml',

@@ -67,6 +67,6 @@ const everything: WorldSpec = {
 };
 
 for (const [name, world] of [...Object.entries(presetWorlds), ['a world that says everything', everything] as const])
-  test(`what is written of a world must be read back as the same: ${name}`, () => {
+  test(`a serialised world parses back unchanged: ${name}`, () => {
     assert.deepEqual(parseWorldFile(stringify(serializeWorldSpec(world), { lineWidth: 0 }), 'x.yaml'), world);
   });

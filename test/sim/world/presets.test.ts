@@ -7,7 +7,7 @@ import { presetWorlds } from '../../../sim/world/presets.ts';
 const folder = new URL('../../worlds/', import.meta.url);
 
 for (const name of Object.keys(presetWorlds))
-  test(`the written world ${name} must be the one that is built in`, () => {
+  test(`the world file ${name} matches the built-in world`, () => {
     assert.deepEqual(parseWorldFile(readFileSync(new URL(`${name}.yaml`, folder), 'utf8'), `${name}.yaml`), presetWorlds[name]);
   });
 

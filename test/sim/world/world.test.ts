@@ -16,7 +16,7 @@ interface Row {
   readonly name?: string;
 }
 
-test('a node asked to reboot must answer until its guests are down, and come back with a new boot id', async () => {
+test('a rebooting node responds until its guests are down, and returns with a new boot id', async () => {
   const { world, clock, run } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve2', shutdownMs: 'never' } } });
   const before = (await run('pve2', 'cat /proc/sys/kernel/random/boot_id')).stdout;
   await run('pve2', 'systemctl reboot');
@@ -28,7 +28,7 @@ test('a node asked to reboot must answer until its guests are down, and come bac
   assert.equal(world.guest(101).status, 'running', 'pve-guests starts what is marked to start');
 });
 
-test('a node must boot the newest kernel that was installed, or its old one when told to', async () => {
+test('boots the newest installed kernel, or the old one on request', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   await run('pve2', 'apt-get -y dist-upgrade');
   world.node('pve2').nextBoot = { oldKernel: true };
@@ -39,7 +39,7 @@ test('a node must boot the newest kernel that was installed, or its old one when
   }
 });
 
-test('a node must rejoin seconds after ssh answers, and its rows must lack their metrics until pvestatd has spoken', async () => {
+test('a node rejoins seconds after SSH is up, and has no metrics until pvestatd reports', async () => {
   const { world, clock, run, json } = createTestWorld(threeNodeWorld);
   const rowOf = async () =>
     ((await json('pve1', 'pvesh get /cluster/resources --type node --output-format json')) as Row[]).find(({ id }) => id === 'node/pve2');
@@ -52,7 +52,7 @@ test('a node must rejoin seconds after ssh answers, and its rows must lack their
   assert.equal((await rowOf())?.status, 'online');
 });
 
-test('the guests of a node that lost power must look as they did for five minutes, then be unknown and nameless', async () => {
+test('keeps guest status for five minutes after a power loss, then shows it as unknown and nameless', async () => {
   const { world, clock, json } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve2', name: 'web' } } });
   const row = async () => ((await json('pve1', 'pvesh get /cluster/resources --type vm --output-format json')) as Row[])[0];
   world.boot.cutPower(world.node('pve2'), 'power', false);
@@ -62,7 +62,7 @@ test('the guests of a node that lost power must look as they did for five minute
   assert.deepEqual([(await row())?.status, (await row())?.name], ['unknown', undefined]);
 });
 
-test('the metrics of a guest must be up to ten seconds behind', async () => {
+test('guest metrics lag by up to ten seconds', async () => {
   const { run, json, clock } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve1', status: 'stopped' } } });
   const status = async () => ((await json('pve1', 'pvesh get /cluster/resources --type vm --output-format json')) as Row[])[0]?.status;
   await run('pve1', 'qm start 101');
@@ -71,7 +71,7 @@ test('the metrics of a guest must be up to ten seconds behind', async () => {
   assert.equal(await status(), 'running');
 });
 
-test('without quorum nothing below /etc/pve must be written and no guest started', async () => {
+test('rejects writes to /etc/pve and guest starts without quorum', async () => {
   const { world, clock, run } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve1', status: 'stopped' } } });
   for (const node of ['pve2', 'pve3']) world.cut(node, true);
   assert.equal((await run('pve1', 'mkdir /etc/pve/priv/lock/x')).exitCode, 0, 'nobody has noticed yet');
@@ -83,7 +83,7 @@ test('without quorum nothing below /etc/pve must be written and no guest started
   assert.equal((await run('pve1', 'qm start 101')).exitCode, 0);
 });
 
-test('a lock folder must belong to its node until it was silent for 120 seconds', async () => {
+test('a lock folder belongs to its node until it has been idle for 120 seconds', async () => {
   const { clock, run } = createTestWorld(threeNodeWorld);
   const lock = '/etc/pve/priv/lock/proxroll';
   assert.equal((await run('pve1', `mkdir ${lock}`)).exitCode, 0);
@@ -100,7 +100,7 @@ test('a lock folder must belong to its node until it was silent for 120 seconds'
   assert.equal((await run('pve2', `mkdir ${lock}`)).exitCode, 0);
 });
 
-test('a lock folder must take no time older than its own, and its own again', async () => {
+test('a lock folder rejects an older timestamp and accepts its current one', async () => {
   const { run, world } = createTestWorld(threeNodeWorld);
   const lock = '/etc/pve/priv/lock/proxroll';
   await run('pve1', `mkdir ${lock}`);
@@ -110,7 +110,7 @@ test('a lock folder must take no time older than its own, and its own again', as
   assert.match((await run('pve2', `touch -c -r ${lock} ${lock}`)).stderr, /Permission denied/);
 });
 
-test('a unit must outlive whoever started it, say how it ended, and give its name free', async () => {
+test('a unit outlives its caller, reports its result and releases its name', async () => {
   const { clock, run } = createTestWorld(threeNodeWorld);
   await run('pve2', unitOf('proxroll-guest-102-r-1', 'qm migrate 102 pve3 --online 1'));
   assert.match((await run('pve2', stateOf('proxroll-guest-102-r-1'))).stdout, /ActiveState=active\nSubState=running/);
@@ -133,7 +133,7 @@ test('a unit must outlive whoever started it, say how it ended, and give its nam
   assert.match((await run('pve2', stateOf('proxroll-guest-9-r-1'))).stdout, /LoadState=not-found/);
 });
 
-test('a migration whose unit is stopped must leave the guest running where it was, unlocked', async () => {
+test('stopping a migration unit leaves the guest running and unlocked on the source', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   await run('pve2', unitOf('proxroll-guest-102-r-1', 'qm migrate 102 pve3 --online 1'));
   await clock.pass(10 * s);
@@ -143,7 +143,7 @@ test('a migration whose unit is stopped must leave the guest running where it wa
   assert.deepEqual([world.guest(102).node, world.guest(102).status, world.guest(102).lock], ['pve2', 'running', undefined]);
 });
 
-test('a migration whose target loses power must hang, locked, until the target is back', async () => {
+test('a migration hangs with the guest locked until its target has power again', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   await run('pve2', unitOf('proxroll-guest-102-r-1', 'qm migrate 102 pve3 --online 1'));
   await clock.pass(10 * s);
@@ -156,7 +156,7 @@ test('a migration whose target loses power must hang, locked, until the target i
   assert.match((await run('pve2', stateOf('proxroll-guest-102-r-1'))).stdout, /ActiveState=failed/);
 });
 
-test('a container must be stopped and started by its move, and stay where it is when it will not stop', async () => {
+test('a migration restarts a container, and leaves it in place if it does not stop', async () => {
   const { world, run } = createTestWorld({
     ...threeNodeWorld,
     guests: { 201: { kind: 'lxc', on: 'pve1' }, 202: { kind: 'lxc', on: 'pve1', shutdownMs: 'never' } },
@@ -167,7 +167,7 @@ test('a container must be stopped and started by its move, and stay where it is 
   assert.deepEqual([world.guest(202).node, world.guest(202).status], ['pve1', 'running']);
 });
 
-test('an upgrade must take its packages one by one, and power loss must leave one to be installed anew', async () => {
+test('upgrades packages one by one, and leaves one needing reinstallation after a power loss', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   await run('pve2', unitOf('proxroll-upgrade-r', 'apt-get -y dist-upgrade'));
   await clock.pass(15 * s);
@@ -185,7 +185,7 @@ test('an upgrade must take its packages one by one, and power loss must leave on
   assert.equal((await run('pve2', 'dpkg --audit')).stdout, '');
 });
 
-test('a held package must be kept back, a removal be announced, and the guard keep proxmox-ve', async () => {
+test('keeps back a held package, announces a removal and protects proxmox-ve', async () => {
   const { run } = createTestWorld({
     nodes: { pve1: { pending: [{ name: 'bash', to: '9' }], held: ['bash'] }, pve2: { removals: ['proxmox-ve'] }, pve3: {} },
   });
@@ -197,7 +197,7 @@ test('a held package must be kept back, a removal be announced, and the guard ke
   assert.equal((await run('pve2', 'apt-get -y dist-upgrade')).exitCode, 100);
 });
 
-test('a locked dpkg must be waited for as long as was said', async () => {
+test('waits for the dpkg lock for the given timeout', async () => {
   const { world, clock, run } = createTestWorld(threeNodeWorld);
   const { apt } = world.node('pve1');
   apt.lockedBy = { pid: 77, program: 'unattended-upgr' };
@@ -206,7 +206,7 @@ test('a locked dpkg must be waited for as long as was said', async () => {
   assert.equal((await run('pve1', 'apt-get -y -o DPkg::Lock::Timeout=300 dist-upgrade')).exitCode, 0);
 });
 
-test('maintenance must show in the LRM after 11 s and in the node status after 30, and only then move guests', async () => {
+test('maintenance shows in the LRM after 11 s and in the node status after 30 s, and only then moves guests', async () => {
   const { world, clock, run } = createTestWorld({
     ...fiveNodeWorld,
     guests: { 101: { on: 'pve2', memoryBytes: GiB, ha: { state: 'started' } } },
@@ -230,7 +230,7 @@ test('maintenance must show in the LRM after 11 s and in the node status after 3
   assert.equal(seen(), 'active online pve2', 'what left for maintenance goes home after it');
 });
 
-test('a guest that may run nowhere else must keep its node from ever being empty', async () => {
+test('a node never empties while it has a guest that cannot run elsewhere', async () => {
   const { world, clock, run } = createTestWorld({
     ...threeNodeWorld,
     guests: { 101: { on: 'pve2', ha: {} } },
@@ -241,7 +241,7 @@ test('a guest that may run nowhere else must keep its node from ever being empty
   assert.deepEqual([world.ha.node('pve2').status, world.guest(101).node, world.guest(101).status], ['maintenance', 'pve2', 'running']);
 });
 
-test('a node that loses power must be fenced and its HA guests run elsewhere within three minutes', async () => {
+test('fences a node that loses power and restarts its HA guests elsewhere within three minutes', async () => {
   const { world, clock } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve3', ha: {} }, 102: { on: 'pve3' } } });
   world.boot.cutPower(world.node('pve3'), 'power', false);
   const states: string[] = [];
@@ -254,14 +254,14 @@ test('a node that loses power must be fenced and its HA guests run elsewhere wit
   assert.deepEqual([world.guest(101).status, world.guest(102).status], ['running', 'stopped']);
 });
 
-test('a node with HA guests that is cut off must reset itself after a minute', async () => {
+test('an isolated node with HA guests resets itself after a minute', async () => {
   const { world, clock, told } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve3', ha: {} } } });
   world.cut('pve3', true);
   await clock.pass(90 * s);
   assert.ok(told().includes('pve3 reset by its watchdog'));
 });
 
-test('a reboot without maintenance must freeze the HA guests of the node and start them there again', async () => {
+test('a reboot without maintenance freezes HA guests and restarts them on the same node', async () => {
   const { world, clock, run } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve3', ha: {} } } });
   await run('pve3', 'systemctl reboot');
   await clock.pass(60 * s);
@@ -270,7 +270,7 @@ test('a reboot without maintenance must freeze the HA guests of the node and sta
   assert.deepEqual([world.guest(101).node, world.guest(101).status, world.guest(101).interruptions.length], ['pve3', 'running', 1]);
 });
 
-test('a reboot in maintenance must wait for the node to be empty', async () => {
+test('a reboot in maintenance waits for the node to be empty', async () => {
   const { world, clock, run } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve3', ha: {} } } });
   await run('pve1', 'ha-manager crm-command node-maintenance enable pve3');
   await clock.pass(20 * s);
@@ -279,7 +279,7 @@ test('a reboot in maintenance must wait for the node to be empty', async () => {
   assert.deepEqual([world.node('pve3').boots, world.guest(101).status, world.guest(101).interruptions.length], [1, 'running', 0]);
 });
 
-test('Ceph must show a host down, refuse a second one, and be clean some time after its return', async () => {
+test('Ceph shows a host as down, refuses to stop a second, and recovers after the host returns', async () => {
   const { clock, run, json } = createTestWorld({ nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } } });
   const health = async () => ((await json('pve1', 'ceph --connect-timeout 10 -s -f json')) as { health: { status: string } }).health.status;
   assert.equal(await health(), 'HEALTH_OK');
@@ -294,7 +294,7 @@ test('Ceph must show a host down, refuse a second one, and be clean some time af
   assert.equal(await health(), 'HEALTH_OK');
 });
 
-test('a settled world must have nothing to wake', async () => {
+test('a settled world has no pending timers', async () => {
   const { world, clock, run } = createTestWorld(fiveNodeWorld);
   await run('pve1', 'ha-manager crm-command node-maintenance enable pve2');
   await clock.pass(120 * s);

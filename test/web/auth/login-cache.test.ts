@@ -1,4 +1,4 @@
-/** Proxmox VE must not be kept busy through the page, and whoever it has confirmed must not suffer from strangers or from its upgrade. */
+/** Tests that the page cannot overload Proxmox VE, and that verified users are unaffected by other clients or by an upgrade. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCachingLoginVerifier } from '../../../src/web/auth/login-cache.ts';
@@ -27,7 +27,7 @@ function logins() {
   };
 }
 
-test('strangers must wait for each other, and not keep out who was confirmed before', async () => {
+test('queues unverified clients without blocking verified users', async () => {
   const { kindOf, pass, answers, asked } = logins();
   assert.equal(await kindOf('anna@pam'), 'person');
   pass(31_000);
@@ -44,7 +44,7 @@ test('strangers must wait for each other, and not keep out who was confirmed bef
   assert.equal(await kindOf('bob@pam'), 'person');
 });
 
-test('who was confirmed must go on watching while Proxmox VE is upgraded, but not for ever', async () => {
+test('keeps a verified login valid for a limited time while Proxmox VE is upgraded', async () => {
   const { kindOf, pass, answers } = logins();
   assert.equal(await kindOf('anna@pam'), 'person');
   answers(() => Promise.reject(new HttpRequestError('unreachable', 'http://127.0.0.1:85', 'connection refused')));

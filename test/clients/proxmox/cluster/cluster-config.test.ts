@@ -5,15 +5,15 @@ import { replicationStateQuery } from '../../../../src/stages/pve/clients/replic
 import { parsed } from '../../command-results.ts';
 
 /** Formats files as grep prints them. */
-function said(files: Readonly<Record<string, string>>): string {
+function output(files: Readonly<Record<string, string>>): string {
   const all = { '.vmlist': '{', ...files };
   return Object.entries(all)
     .flatMap(([name, text]) => text.split('\n').map((line) => `/etc/pve/${name}:${line}\n`))
     .join('');
 }
-const read = (files: Readonly<Record<string, string>>) => parsed(clusterConfigQuery, said(files), { exitCode: 2 });
+const read = (files: Readonly<Record<string, string>>) => parsed(clusterConfigQuery, output(files), { exitCode: 2 });
 
-test('rules of affinity are read with their nodes and services, and one that is switched off is none', () => {
+test('reads affinity rules with their nodes and services, and skips disabled ones', () => {
   const { haRules } = read({
     'ha/rules.cfg':
       'node-affinity: near\n\tnodes pve1:2,pve2\n\tresources ct:120,vm:101\n\tstrict 1\n\nresource-affinity: apart\n\taffinity negative\n\tresources vm:101,vm:102\n\nnode-affinity: off\n\tnodes pve3\n\tresources vm:103\n\tdisable 1\n',
@@ -24,7 +24,7 @@ test('rules of affinity are read with their nodes and services, and one that is 
   ]);
 });
 
-test('a group of Proxmox VE 8 is a rule for the services that name it', () => {
+test('converts a Proxmox VE 8 group into a rule for its services', () => {
   const { haRules } = read({
     'ha/groups.cfg': 'group: fast\n\tnodes pve1:2,pve2:1\n\trestricted 1\n',
     'ha/resources.cfg': 'vm: 101\n\tgroup fast\n\tstate started\n\nct: 120\n\tstate started\n',
@@ -34,7 +34,7 @@ test('a group of Proxmox VE 8 is a rule for the services that name it', () => {
   ]);
 });
 
-test('a switch that stands there without a value is on, as Proxmox VE reads it', () => {
+test('treats a flag without a value as on, like Proxmox VE', () => {
   const { haRules, replication } = read({
     'ha/groups.cfg': 'group: fast\n\tnodes pve1\n\trestricted\n',
     'replication.cfg': 'local: 101-0\n\ttarget pve2\n\tdisable\n',
@@ -74,7 +74,7 @@ test('replication jobs are read, switched off or not', () => {
   ]);
 });
 
-test('an SDN network has the nodes of its zone, one of a zone without limits is everywhere', () => {
+test('gives an SDN network the nodes of its zone, or all nodes if the zone is unrestricted', () => {
   const files = {
     'sdn/zones.cfg': 'vlan: z1\n\tnodes pve1,pve2\n\nsimple: z2\n',
     'sdn/vnets.cfg': 'vnet: lab\n\tzone z1\n\nvnet: all\n\tzone z2\n',
@@ -82,7 +82,7 @@ test('an SDN network has the nodes of its zone, one of a zone without limits is 
   assert.deepEqual(read(files).networkNodes, { lab: ['pve1', 'pve2'] });
 });
 
-test('the balancer of the HA manager is told as it stands there', () =>
+test('reads the HA balancer setting as configured', () =>
   assert.equal(read({ 'datacenter.cfg': 'keyboard: de\ncrs: ha=dynamic,ha-auto-rebalance=1' }).crs, 'ha=dynamic,ha-auto-rebalance=1'));
 
 test('how many workers a node may have is read where it is set', () => {
@@ -90,7 +90,7 @@ test('how many workers a node may have is read where it is set', () => {
   assert.equal(read({ 'datacenter.cfg': 'keyboard: de' }).maxWorkers, undefined);
 });
 
-test('a replica that was never synced is told apart from one whose time makes no sense', () => {
+test('distinguishes a replica that never synced from one with an invalid time', () => {
   const head = 'JobID      Enabled    Target                           LastSync             NextSync   Duration  FailCount State\n';
   const lines = [
     '101-0      Yes        local/pve2              2026-03-01_04:00:00  2026-03-01_04:15:00        2.5          0 OK',
@@ -113,7 +113,7 @@ test('the network that migrations go through is read where datacenter.cfg names 
   );
 });
 
-test('the servers of storages are read, by whatever name their type has for it; one that is switched off has none', () => {
+test('reads the server of each storage type, and skips disabled storages', () => {
   const { storageServers } = read({
     'storage.cfg': [
       'dir: local\n\tpath /var/lib/vz\n\tcontent iso',
@@ -139,7 +139,7 @@ test('an LVM storage on an iSCSI LUN has the server of that LUN', () => {
   assert.deepEqual(storageServers, { vms: '192.0.2.60', san: '192.0.2.60' });
 });
 
-test('the folder of snippets is read for every storage that keeps files, and for the one that nobody has to name', () => {
+test('reads the snippets folder of every file storage, including the implicit one', () => {
   const { snippetFolders } = read({
     'storage.cfg': [
       'dir: fast\n\tpath /srv/fast/\n\tcontent images,snippets\n\tcontent-dirs iso=images/iso,snippets=hooks',

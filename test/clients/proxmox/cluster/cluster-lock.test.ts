@@ -31,23 +31,23 @@ test('without quorum the lock is neither taken nor busy', () =>
     CommandFailedError,
   ));
 
-test('a refresh that fails is said', () => assert.rejects(refreshClusterLock(at(failed('touch: Permission denied'))), CommandFailedError));
+test('reports a failed refresh', () => assert.rejects(refreshClusterLock(at(failed('touch: Permission denied'))), CommandFailedError));
 
-test('asking for an old lock to go says nothing by itself', () => expireStaleClusterLock(at(failed('touch: Permission denied'))));
+test('draws no conclusion from a request to expire an old lock', () => expireStaleClusterLock(at(failed('touch: Permission denied'))));
 
 test('giving back a lock that is gone is no error', async () => {
   await removeClusterLock(at(failed('rmdir: failed to remove: No such file or directory')));
   await assert.rejects(removeClusterLock(at(failed('rmdir: Permission denied'))), CommandFailedError);
 });
 
-test('the holder is read as it was written, and nobody is free', async () => {
+test('reads the lock holder as written, and treats no holder as free', async () => {
   const [written] = await commandsOf((own) => writeClusterLockHolderFile(own, holder));
   assert.deepEqual(parsed(clusterLockHolderQuery, written?.stdin ?? ''), holder);
   assert.deepEqual(await tryQuery(at(failed('cat: No such file or directory')), clusterLockHolderQuery), { known: true, value: 'free' });
   assert.equal((await tryQuery(at(failed('cat: Transport endpoint is not connected')), clusterLockHolderQuery)).known, false);
 });
 
-test('a holder file that holds half is refused', () =>
+test('rejects a truncated holder file', () =>
   assertUnparsable(() => parsed(clusterLockHolderQuery, '{"node":"pve2"}'), {
     command: 'cat /etc/pve/priv/proxroll-holder.json',
     field: /^run$/,

@@ -10,7 +10,7 @@ function rowsOf(name: string): unknown[] {
   return JSON.parse(readRecording('pve-9.2', name).stdout) as unknown[];
 }
 
-test('guests, nodes and storages are told apart and sorted; what else there is does not disturb', () => {
+test('separates and sorts guests, nodes and storages, and ignores other resources', () => {
   const { guests, nodes, storages } = clusterResourcesQuery.parse(toCommandResult(readRecording('pve-9.2', 'stale-10s-resources')), 'pve1');
   assert.deepEqual(
     guests.map((guest) => guest.vmid),
@@ -56,7 +56,7 @@ for (const name of ['stale-10s-resources', 'pvesh-cluster-resources', 'partition
     assert.deepEqual(parsed(clusterResourcesQuery, JSON.stringify([...rows.slice(middle), ...rows.slice(0, middle)])), expected);
   });
 
-test('what a guest takes is the larger of what it and its node say, and nothing where neither does', () => {
+test('uses the larger of the usage figures from a guest and its node, if there are any', () => {
   const { guests } = parsed(
     clusterResourcesQuery,
     '[{"type":"qemu","vmid":7,"node":"a","mem":10,"memhost":20},{"type":"lxc","vmid":8,"node":"a","mem":30},{"type":"qemu","vmid":9,"node":"a","mem":0,"memhost":0}]',
@@ -92,10 +92,10 @@ for (const [written, template] of [
       template,
     ));
 
-test('a type that a later release adds is let through', () =>
+test('accepts a type added by a later release', () =>
   assert.deepEqual(parsed(clusterResourcesQuery, '[{"type":"hologram","id":1}]'), { guests: [], nodes: [], storages: [] }));
 
-test('a row that does not fit is refused by its place and field', () => {
+test('rejects an invalid row and names its position and field', () => {
   assertUnparsable(() => parsed(clusterResourcesQuery, '[{"type":"node","node":"a"},{"type":"qemu","vmid":"many","node":"a"}]'), {
     command,
     field: /^\[1\]\.vmid$/,
@@ -105,7 +105,7 @@ test('a row that does not fit is refused by its place and field', () => {
   assertUnparsable(() => parsed(clusterResourcesQuery, '[{"type":"node","node":"a"'), { command, field: /^the JSON$/ });
 });
 
-test('the word of a guest whose node is silent tells nothing', () => {
+test('ignores the status of a guest whose node does not respond', () => {
   assert.equal(parseGuestStatus('unknown').known, false);
   assert.equal(parseGuestStatus(undefined).known, false);
   assert.deepEqual(parseGuestStatus('paused'), { known: true, value: { kind: 'paused' } });

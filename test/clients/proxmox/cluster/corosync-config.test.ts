@@ -30,10 +30,10 @@ test('the cluster and the node have the same configuration', () =>
 test('a node without a cluster has no configuration', () =>
   assert.deepEqual(parsed(corosyncConfigQuery, '', { exitCode: 2, stderr: missing(shared) + missing(local) }), {}));
 
-test('a copy that is missing is told from one that is there', () =>
+test('distinguishes a missing copy from an existing one', () =>
   assert.deepEqual(parsed(corosyncConfigQuery, grepped(shared, recorded), { exitCode: 2, stderr: missing(local) }), { cluster: file }));
 
-test('votes and a quorum device are told as they are configured, and one vote where none are', () => {
+test('reads the configured votes and quorum device, and defaults to one vote', () => {
   const votes = (text: string) => parsed(corosyncConfiguredVotesQuery, grepped(shared, text), { exitCode: 2, stderr: missing(local) });
   const named = (...counts: readonly number[]) => counts.map((count, at) => ({ name: `pve${at + 1}`, votes: count }));
   assert.deepEqual(votes(recorded), { nodes: named(1, 1, 1), device: false });
@@ -47,12 +47,12 @@ test('votes and a quorum device are told as they are configured, and one vote wh
   });
 });
 
-test('what is commented out does not count', () => {
+test('ignores lines that are commented out', () => {
   const text = `# config_version: 9\n${recorded}`;
   assert.equal(parsed(corosyncConfigQuery, grepped(shared, text), { exitCode: 2, stderr: missing(local) }).cluster?.version, 3);
 });
 
-test('a list without names has addresses for them, as in Proxmox VE', () => {
+test('uses addresses when the list has no names, like Proxmox VE', () => {
   const text = recorded.replace('    name: pve1\n', '');
   const names = parsed(corosyncConfigQuery, grepped(local, text), { exitCode: 2, stderr: missing(shared) }).local?.nodes.map(
     ({ name }) => name,
@@ -60,7 +60,7 @@ test('a list without names has addresses for them, as in Proxmox VE', () => {
   assert.deepEqual(names, ['10.99.0.11', 'pve2', 'pve3']);
 });
 
-test('a file that cannot be read is not a file that is missing', () =>
+test('does not treat an unreadable file as missing', () =>
   assert.throws(
     () =>
       parsed(corosyncConfigQuery, grepped(local, recorded), {
@@ -70,13 +70,13 @@ test('a file that cannot be read is not a file that is missing', () =>
     CommandFailedError,
   ));
 
-test('what sudo remarks beside the answer is no complaint about a file', () => {
+test('does not treat a sudo warning as an error reading a file', () => {
   const stderr = `sudo: unable to resolve host pve2: Name or service not known\n${missing(local)}`;
   assert.deepEqual(parsed(corosyncConfigQuery, grepped(shared, recorded), { exitCode: 2, stderr }), { cluster: file });
   assert.throws(() => parsed(corosyncConfigQuery, '', { exitCode: 2 }), CommandFailedError);
 });
 
-test('a file without a version is no configuration', () =>
+test('rejects a configuration without a version', () =>
   assertUnparsable(() => parsed(corosyncConfigQuery, grepped(shared, 'totem {\n}\n'), { exitCode: 2, stderr: missing(local) }), {
     command,
     field: /^\/etc\/pve\/corosync\.conf$/,
@@ -93,13 +93,13 @@ function ownNode(config: ReturnType<typeof said>): Parameters<typeof readCluster
   return { shell, host: { name: 'this node', own: true } };
 }
 
-test('a node without members and without a configuration of corosync is a lone node', async () => {
+test('treats a node without members or a corosync configuration as standalone', async () => {
   const answer = said('', { exitCode: 2, stderr: missing(shared) + missing(local) });
   assert.deepEqual(await readClusterMembers(ownNode(answer)), { kind: 'lone', ownNode: 'pve1' });
 });
 
 for (const path of [shared, local])
-  test(`a node that shows no members and has ${path} is a member without quorum, and no lone node`, async () => {
+  test(`treats a node with ${path} but no members as a member without quorum`, async () => {
     const answer = said(grepped(path, recorded), { exitCode: 2, stderr: missing(path === shared ? local : shared) });
     const members = await readClusterMembers(ownNode(answer));
     assert.ok(members.kind === 'cluster');

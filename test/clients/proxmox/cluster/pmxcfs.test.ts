@@ -4,7 +4,7 @@ import { clusterMembersQuery, guestLocationsQuery } from '../../../../src/client
 import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
-test('a cluster names the own node and every member with id, address and presence', () => {
+test('lists the local node and every member with its id, address and presence', () => {
   assert.deepEqual(clusterMembersQuery.parse(toCommandResult(readRecording('pve-9.2', 'q-pve3off-members')), 'pve1'), {
     kind: 'cluster',
     ownNode: 'pve1',
@@ -19,12 +19,12 @@ test('a cluster names the own node and every member with id, address and presenc
   });
 });
 
-test('a cluster without quorum says so', () => {
+test('reports a cluster without quorum', () => {
   const members = clusterMembersQuery.parse(toCommandResult(readRecording('pve-9.2', 'q-noquorum-members')), 'pve1');
   assert.ok(members.kind === 'cluster' && !members.quorate);
 });
 
-test('a node without a cluster is a lone node', () =>
+test('treats a node without a cluster as standalone', () =>
   assert.deepEqual(parsed(clusterMembersQuery, '{"nodename":"pve1","version":4}'), { kind: 'lone', ownNode: 'pve1' }));
 
 test('a member that was never seen has no address', () => {
@@ -36,7 +36,7 @@ test('a member that was never seen has no address', () => {
   assert.deepEqual([members.configVersion, members.quorate, members.nodes], [7, true, [{ name: 'a', nodeId: 1, online: true }]]);
 });
 
-test('a cluster whose node list is missing is not a lone node but unparsable', () => {
+test('rejects a cluster without a node list instead of treating it as standalone', () => {
   const command = 'cat /etc/pve/.members';
   assertUnparsable(() => parsed(clusterMembersQuery, '{"nodename":"a","cluster":{"name":"c","version":7,"quorate":1}}'), {
     command,
@@ -70,7 +70,7 @@ test('every guest is listed with kind and owner, by vmid', () =>
 
 test('a cluster without guests has an empty list', () => assert.deepEqual(parsed(guestLocationsQuery, '{"version":1,"ids":{}}'), []));
 
-test('a guest of a kind nobody knows is not left out in silence', () =>
+test('does not silently omit a guest of an unknown type', () =>
   assertUnparsable(() => parsed(guestLocationsQuery, '{"ids":{"101":{"node":"pve1","type":"jail"}}}'), {
     command: 'cat /etc/pve/.vmlist',
     field: /^ids\.101\.type$/,

@@ -62,7 +62,7 @@ test('exit code 2 is the full answer of a node without quorum', () => {
   assert.deepEqual([status.quorate, status.expectedVotes, status.totalVotes, status.threshold, status.flags], [false, 3, 1, 2, []]);
 });
 
-test('a node whose corosync does not run gives no answer', () =>
+test('gives no result when corosync is not running', () =>
   assert.throws(
     () => quorumQuery.parse(toCommandResult(readRecording('pve-9.2', 'corostop-pve2-own-quorumtool')), 'pve2'),
     CommandFailedError,
@@ -92,7 +92,7 @@ test('a quorum device that is connected and seen by all members is trusted', () 
   });
 });
 
-test('a quorum device is not trusted when one member does not see it, when it is not connected, and when it says nothing', () => {
+test('distrusts a quorum device that is invisible to a member, disconnected or unresponsive', () => {
   const trusted = (text: string, device: Parameters<typeof buildQuorumFacts>[1]) => {
     const { qdevice } = buildQuorumFacts(parseQuorumStatus(text, source), device);
     return qdevice.kind === 'configured' && qdevice.trusted;
@@ -103,7 +103,7 @@ test('a quorum device is not trusted when one member does not see it, when it is
   assert.equal(trusted(withDevice, none), false);
 });
 
-test('a device that casts no vote has none, however many it could cast', () => {
+test('counts zero votes for a device that casts none', () => {
   const status = parseQuorumStatus(
     withDevice.replace('         0          2            Qdevice', '         0          0            Qdevice (votes 2)'),
     source,
@@ -111,7 +111,7 @@ test('a device that casts no vote has none, however many it could cast', () => {
   assert.equal(status.qdeviceVotes, 0);
 });
 
-test('without a quorum device there is none', () =>
+test('reports no quorum device when none is configured', () =>
   assert.deepEqual(buildQuorumFacts(parseQuorumStatus(twoNode, source), none).qdevice, { kind: 'none' }));
 
 test('the order of members does not matter', () => {
@@ -121,7 +121,7 @@ test('the order of members does not matter', () => {
 });
 
 for (const field of ['Quorate', 'Nodes', 'Expected votes', 'Total votes', 'Quorum', 'Flags', 'Membership information'])
-  test(`an answer without "${field}" is refused by that name`, () => {
+  test(`rejects output without "${field}" and names the field`, () => {
     const text = withDevice.replace(new RegExp(`^${field}(?=:|$)`, 'm'), 'Something else');
     assertUnparsable(() => parsed(quorumQuery, text), { command: 'corosync-quorumtool -s', field: new RegExp(`^${field}$`) });
   });

@@ -27,7 +27,7 @@ const grepped = (path: string, text: string) =>
     .join('');
 
 for (const version of ['pve-8-files', 'pve-9-files'])
-  test(`what the files of ${version} say is what Proxmox VE itself made of them in the same moment`, async () => {
+  test(`derives the same resources from the files of ${version} as Proxmox VE did`, async () => {
     const own = { shell: createReplayShell(readRecordings(version)), host: { name: 'pve1', own: true } };
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
     // In the release 9 recording, guest 106 has no status row, so only its config shows that it is a template.
@@ -35,7 +35,7 @@ for (const version of ['pve-8-files', 'pve-9-files'])
     assert.deepEqual(buildClusterResourcesFromFiles(await runQueries(own, clusterResourceFileQueries)), { ...ofPvesh, guests });
   });
 
-test('what three real nodes broadcast is read with the second in which it was written', () => {
+test('reads the broadcasts of three real nodes with their timestamps', () => {
   const { guests, nodes, storages } = pvestatdStatusQuery.parse(
     toCommandResult(readRecording('pve-9.2', 'pmxcfs-rrd-three-nodes')),
     'pve1',
@@ -75,7 +75,7 @@ async function bothOf(
 for (const [name, spec] of Object.entries({ ...presetWorlds, fiveNodes: fiveNodeWorld }).filter(
   ([, { nodes }]) => Object.keys(nodes).length > 0,
 ))
-  test(`in the simulated ${name} files and pvesh say the same at any time, whatever becomes of a node`, async () => {
+  test(`files and pvesh always agree in the simulated ${name}, in any node state`, async () => {
     const at = createTestWorld(spec);
     const names = at.world.nodes.map((node) => node.name);
     const [first = '', last = ''] = [names[0], names.at(-1)];
@@ -98,7 +98,7 @@ test('rows of both releases in one cluster are read, and of a guest that has bot
 });
 
 for (const name of ['VM 100', 'a:b', 'web:running:x', 'Grüße', '"', 'x'.repeat(250)])
-  test(`a guest called ${name.slice(0, 20)} is known by its whole name, and runs`, () => {
+  test(`reads the full name and running state of a guest called ${name.slice(0, 20)}`, () => {
     const row = parsed(pvestatdStatusQuery, `pve2.3-vm/100:5:${name}:running:0:1797607400:1:0.05:10:5:0:0:1:2:3:4\n`).guests.get(100);
     assert.deepEqual([row?.name, row?.status, row?.maxMemoryBytes], [name, 'running', 10]);
   });
@@ -112,7 +112,7 @@ const whole = {
 for (const [what, text] of Object.entries(whole))
   test(`${what} is left to Proxmox VE`, () => assert.throws(() => parsed(pvestatdStatusQuery, text), /cannot parse/));
 
-test('where the files do not tell, pvesh is asked, and a guest without a config is never left out', async () => {
+test('falls back to pvesh when the files are insufficient, and never omits a guest without a config', async () => {
   const at = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve1', memoryBytes: GiB }, 102: { on: 'pve2' } } });
   const own = { shell: createSimShell(at.world, { ownNode: 'pve1' }), host: { name: 'pve1', own: true } };
   const files = await at.clock.drive(runQueries(own, clusterResourceFileQueries));
@@ -132,9 +132,9 @@ test('where the files do not tell, pvesh is asked, and a guest without a config 
       );
     },
   };
-  const told = await at.clock.drive(readClusterResources({ ...own, shell: twisted }));
+  const reported = await at.clock.drive(readClusterResources({ ...own, shell: twisted }));
   assert.deepEqual(
-    valueOrDefault(told, undefined)?.guests.map(({ vmid, status }) => [vmid, status]),
+    valueOrDefault(reported, undefined)?.guests.map(({ vmid, status }) => [vmid, status]),
     [
       [101, 'running'],
       [102, 'running'],
@@ -143,7 +143,7 @@ test('where the files do not tell, pvesh is asked, and a guest without a config 
   assert.deepEqual(asked, ['pvesh get /cluster/resources --output-format json']);
 });
 
-test('a storage says what it holds by its type where its section does not, and local is there for everybody', () => {
+test('defaults the content of a storage by its type, and includes local on every node', () => {
   const config = (text: string) => parsed(clusterConfigQuery, `${grepped('.vmlist', '{')}${grepped('storage.cfg', text)}`).storages;
   const local = { storage: 'local', plugin: 'dir', shared: false, enabled: true };
   const everything = ['backup', 'images', 'iso', 'rootdir', 'snippets', 'vztmpl'];

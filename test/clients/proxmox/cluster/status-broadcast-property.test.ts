@@ -32,7 +32,7 @@ function seenOf({ guests }: PvestatdClusterStatus, vmid: number): readonly unkno
   return row && [row.name, row.status, row.template, row.writtenAtS, row.maxMemoryBytes, row.memoryBytes];
 }
 
-test('whatever a guest is called and takes, its row is read as it was written', () => {
+test('reads the row of a guest unchanged for any name and resource usage', () => {
   const chance = new SeededRandom(2_026).stream('rows');
   for (let trial = 0; trial < trials; trial++) {
     const rows = Array.from({ length: 1 + chance.int(4) }, (_, at) => aRow(100 + at, chance));

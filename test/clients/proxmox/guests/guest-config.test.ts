@@ -146,7 +146,7 @@ const pins: readonly (readonly [obligation: string, kind: GuestKind, line: strin
 for (const [obligation, kind, line, pinned] of pins)
   test(obligation, () => assert.deepEqual(parseGuestConfig(kind, [line]).pinnedBy, pinned ? [line.split(':')[0]] : []));
 
-test('a description cannot pretend to be a key', () =>
+test('does not parse description text as a key', () =>
   assert.deepEqual(parseGuestConfig('qemu', ['#hostpci0: 01:00', '# usb0: host=1']).pinnedBy, []));
 
 test('all configs of the cluster come by vmid with owner and kind', () => {
@@ -170,12 +170,12 @@ function read(placed: GuestConfigFile | undefined): GuestConfig | undefined {
   return placed?.config.known === true ? placed.config.value : undefined;
 }
 
-test('a guest caught while it moves between nodes is left out, so that nothing is known of it', () => {
+test('omits a guest whose config is moving between nodes', () => {
   const configs = parsed(guestConfigsQuery, `${base}/pve1/qemu-server/101.conf:cpu: host\n${base}/pve2/qemu-server/101.conf:cpu: host\n`);
   assert.equal(configs.size, 0);
 });
 
-test('no guest anywhere is an answer, an unreadable folder is not', () => {
+test('accepts an empty guest list but not an unreadable folder', () => {
   assert.equal(parsed(guestConfigsQuery, '', { exitCode: 1 }).size, 0);
   assert.throws(
     () => parsed(guestConfigsQuery, '', { exitCode: 2, stderr: 'grep: /etc/pve/nodes: Transport endpoint is not connected' }),
@@ -183,10 +183,10 @@ test('no guest anywhere is an answer, an unreadable folder is not', () => {
   );
 });
 
-test('a file that vanished while grep read does not spoil the others', () =>
+test('reads the other files when one disappears during grep', () =>
   assert.equal(parsed(guestConfigsQuery, `${base}/pve1/qemu-server/101.conf:cpu: host\n`, { exitCode: 2 }).size, 1));
 
-test('a line that is not of a config file is refused', () =>
+test('rejects a line that does not come from a config file', () =>
   assertUnparsable(() => parsed(guestConfigsQuery, 'Welcome to pve1!\n'), {
     command: 'grep -rsH  /etc/pve/nodes --include=*.conf',
     field: /^a line$/,

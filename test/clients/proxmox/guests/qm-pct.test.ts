@@ -37,7 +37,7 @@ for (const [obligation, name, expected] of cases)
     assert.deepEqual(guestStatusQuery(vm(100)).parse(toCommandResult(readRecording('pve-9.2', name)), 'pve1'), expected),
   );
 
-test('a container is read alike', () => {
+test('reads a container the same way', () => {
   assert.deepEqual(guestStatusQuery(ct(200)).parse(toCommandResult(readRecording('pve-9.2', 'pct-status-200-v')), 'pve1'), {
     kind: 'here',
     status: { kind: 'stopped' },
@@ -52,7 +52,7 @@ test('a container is read alike', () => {
   });
 });
 
-test('of all containers of a node those are told that do not stand still, locked ones too', () => {
+test('lists the containers of a node that are not stopped, including locked ones', () => {
   assert.deepEqual(runningContainersQuery.parse(toCommandResult(readRecording('pve-9.2', 'pct-list')), 'pve1'), []);
   assert.deepEqual(runningContainersQuery.parse(toCommandResult(readRecording('pve-9.2', 'pct-list-empty')), 'pve1'), []);
   const lines = [
@@ -65,7 +65,7 @@ test('of all containers of a node those are told that do not stand still, locked
   assert.deepEqual(parsed(runningContainersQuery, lines.join('\n')), [200, 201]);
 });
 
-test('a word of QEMU that is neither running, paused nor stopped is odd', () =>
+test('flags a QEMU state other than running, paused or stopped', () =>
   assert.deepEqual(parsed(guestStatusQuery(vm(1)), 'qmpstatus: io-error\nstatus: running\n'), {
     kind: 'here',
     status: { kind: 'odd', word: 'io-error' },
