@@ -53,7 +53,7 @@ export interface UnfinishedPatchWorkItem {
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
 export function listUnfinishedWorkInReport({ nodes, left }: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
-    ...nodes.flatMap(({ node, endedAtMs, result: { label: word, what, remaining } }) =>
+    ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
       (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
     ),
     ...left.filter((skipped) => !isSkippedAsUpToDate(skipped)),
@@ -107,7 +107,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
-    [{ text: node.result.label, as: getResultTone(node) }],
+    [{ text: node.result.word, as: getResultTone(node) }],
     formatPlannedNodeUpdate(node),
     [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),

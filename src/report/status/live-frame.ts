@@ -148,7 +148,7 @@ function buildCells(row: MachineStatusRow, state: RunState, endMs: number | unde
 }
 
 function formatStepCell(row: MachineStatusRow, state: RunState, nowMs: number, wide: boolean): string {
-  const { label: word, what } = getMachineResult(row, state);
+  const { word, what } = getMachineResult(row, state);
   if (row.status !== 'working') return wide && row.status === 'done' ? `${word}, ${what}` : word;
   const kind = row.step === undefined ? 'checking' : formatStepName(row.step.kind);
   return wide && row.stepStartedAtMs !== undefined

@@ -17,7 +17,7 @@ import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
-  readonly label: string;
+  readonly word: string;
   /** The changes that were applied, or the progress so far. It may be empty. */
   readonly what: string;
   /** The work that remains on the machine, with the reasons. */
@@ -27,21 +27,21 @@ export interface MachineResult {
 export function getMachineResult(row: MachineStatusRow, state: RunState): MachineResult {
   const { status, done, step } = row;
   if (done !== undefined) return getFinalMachineResult(done, state);
-  if (status === 'waiting') return { label: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
+  if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
   const word = isRunOver(state) ? 'stopped' : status === 'working' ? 'working' : 'paused';
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
-  return { label: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining: [] };
+  return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining: [] };
 }
 
 /** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingMachineWork(done);
-  if (wasMachineSkippedOrFailed(done)) return { label: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
-  return { label: 'done', what: describeAppliedChanges(done, state), remaining };
+  if (wasMachineSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
+  return { word: 'done', what: describeAppliedChanges(done, state), remaining };
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
-export function formatMachineResult({ label: word, what, remaining }: MachineResult, tookMs?: number): string {
+export function formatMachineResult({ word, what, remaining }: MachineResult, tookMs?: number): string {
   if (what === '') return `${word}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
   return `${word}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
 }
