@@ -1,4 +1,5 @@
 /** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
+import { cephProofParts } from './ceph/parts.ts';
 import type { Suite } from './suite.ts';
 import { faultProofs } from './trouble/proofs.ts';
 
@@ -16,6 +17,11 @@ const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(
 
 /** The longest proofs come first, so that the last ones to finish are short. */
 export const proofCatalog = {
+  ceph: {
+    usage: 'DEB [--only NAME,...]',
+    summary: `real Ceph with a client that keeps writing: ${cephProofParts.join(', ')}`,
+    variants: [['trixie']],
+  },
   machines: {
     usage: 'DEB',
     summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',

@@ -4,6 +4,7 @@ import { access, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { proofCatalog, drawChangeRuns, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
+import { cephProofParts } from './ceph/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { listAbandonedLabRuns, createLabRun, readCpuTimeMs, removeLabRun } from './isolation/lab-run.ts';
 import { buildPreviousReleasePackage } from './previous-release.ts';
@@ -23,10 +24,10 @@ ${Object.entries(proofCatalog)
   .map(([name, { usage: words, summary }]) => formatUsageLine(`${name} ${words}`, summary))
   .join('\n')}
   selfcheck                     boots hosts and tries what the lab promises, without proxroll
-  up                            boots hosts and keeps them until Ctrl-C
+  up [--ceph]                   boots hosts and keeps them until Ctrl-C
   shell HOST [COMMAND...]       a shell on a host of the lab that is up
   clean                         removes what a killed run left
-Single proofs except trouble, and selfcheck and up, take --suite bookworm|trixie (default trixie), those with hosts --nodes 1 to 5 (default 3)
+Single proofs except trouble and ceph, and selfcheck and up, take --suite bookworm|trixie (default trixie), those with hosts --nodes 1 to 5 (default 3)
 `;
 
 function formatUsageLine(command: string, summary: string): string {
@@ -43,6 +44,7 @@ async function main(): Promise<number> {
       figures: { type: 'string' },
       previous: { type: 'string' },
       record: { type: 'boolean', default: false },
+      ceph: { type: 'boolean', default: false },
       only: { type: 'string', default: '' },
       seed: { type: 'string' },
       'at-once': { type: 'string', default: '2' },
@@ -64,6 +66,7 @@ async function main(): Promise<number> {
     seed: Number(values.seed ?? randomInt(1, 1_000_000)),
     atOnce: Number(values['at-once']),
     record: values.record,
+    ceph: values.ceph,
     ...(values.previous === undefined ? {} : { previous: resolve(values.previous) }),
     ...(values.figures === undefined ? {} : { figures: resolve(values.figures) }),
   };
@@ -74,6 +77,7 @@ async function main(): Promise<number> {
 
 function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
+  if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
 
@@ -99,8 +103,11 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
 }
 
 /** Downloads what this proof needs in addition to the base file system. */
-async function downloadProofDependencies({ command, suite, previous }: LabRequest, tools: LabTools): Promise<void> {
-  switch (command) {
+async function downloadProofDependencies({ command, suite, previous, ceph }: LabRequest, tools: LabTools): Promise<void> {
+  switch (ceph === true ? 'ceph' : command) {
+    case 'ceph':
+      await prepareBaseFileSystem('trixie', tools, (await import('./ceph/packages.ts')).cephPackages);
+      break;
     case 'machines':
       await prepareBaseFileSystem(suite, tools, (await import('./machines/standalone-hosts.ts')).fileServerPackages);
       break;

@@ -1,6 +1,8 @@
 /** This file dispatches the commands that run inside the lab's namespaces. */
 import { proveApt } from '../apt/prove.ts';
 import { isProofName, type ProofName } from '../catalog.ts';
+import { startCephCluster } from '../ceph/ceph-cluster.ts';
+import { proveCeph } from '../ceph/prove.ts';
 import { proveCertificates } from '../certificates/prove.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { proveDevices } from '../devices/prove.ts';
@@ -25,6 +27,7 @@ import type { Verdict } from '../verification/verdict.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
+  ceph: proveCeph,
   machines: proveMachines,
   patching: provePatching,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
@@ -47,21 +50,25 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
 /** Returns the exit code of the command, or `undefined` if the command is unknown. */
 export async function runLabCommand(request: LabRequest, labRun: LabRun): Promise<number | undefined> {
   if (isProofName(request.command)) return printVerdictCounts(await implementations[request.command](labRun, request));
-  const { suite, nodes } = request;
   switch (request.command) {
     case 'selfcheck':
-      await runLabSelfCheck(labRun, suite, nodes);
+      await runLabSelfCheck(labRun, request.suite, request.nodes);
       return 0;
     case 'up': {
-      const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
-      await cluster.start();
-      await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
+      const cluster = request.ceph === true ? await startCephCluster(labRun) : await startPlainCluster(labRun, request);
+      await attachSimulatedCluster(cluster, buildDefaultGuests(cluster.nodes.length));
       console.log('the lab is up; Ctrl-C ends it');
       return new Promise(() => undefined);
     }
     default:
       return undefined;
   }
+}
+
+async function startPlainCluster(labRun: LabRun, { suite, nodes }: LabRequest): Promise<LabCluster> {
+  const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
+  await cluster.start();
+  return cluster;
 }
 
 /** Prints the pass and fail counts that build.sh adds up, and returns the exit code. */

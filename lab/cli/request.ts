@@ -16,6 +16,8 @@ export interface LabRequest {
   readonly only: readonly string[];
   /** Whether to overwrite `outcomes.json` instead of comparing with it. */
   readonly record?: boolean;
+  /** Whether `up` also sets up Ceph. */
+  readonly ceph?: boolean;
   /** The seed that chooses the random moments at which faults are injected. */
   readonly seed: number;
   /** The number of proofs that run at the same time. */

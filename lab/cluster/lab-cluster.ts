@@ -25,6 +25,8 @@ export interface LabClusterOptions {
   readonly firmwareMs: number;
   /** Whether corosync has a second link over a separate switch. */
   readonly secondLink?: true;
+  /** The Debian packages that the nodes have in addition to the base system. */
+  readonly extraPackages?: readonly string[];
 }
 
 export const labClusterName = 'lab';
@@ -68,7 +70,7 @@ export class LabCluster {
   /** Creates the hosts without powering them on. Call this once, inside the lab's namespaces. */
   static async make(plan: LabClusterOptions, labRun: LabRun): Promise<LabCluster> {
     const tools = await prepareTools();
-    const base = await prepareBaseFileSystem(plan.suite, tools);
+    const base = await prepareBaseFileSystem(plan.suite, tools, plan.extraPackages);
     const repository = new LabAptRepository(plan.suite, join(labRun.folder, 'repository'), tools);
     const layer = await buildNodeLayer(labRun, base, repository, await repository.publish('v1'));
     await createSwitch();

@@ -58,9 +58,9 @@ export class LabAptRepository {
     return archives;
   }
 
-  /** Adds an existing .deb file and rewrites the index. */
-  async take(archive: string): Promise<void> {
-    await cp(archive, join(this.folder, 'debian/pve/pool', basename(archive)));
+  /** Adds existing .deb files and rewrites the index. */
+  async take(...archives: readonly string[]): Promise<void> {
+    for (const archive of archives) await cp(archive, join(this.folder, 'debian/pve/pool', basename(archive)));
     await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'pool', 'Proxmox');
   }
 
