@@ -1,0 +1,108 @@
+/**
+ * The inventory records what is pending on every node, guest and machine. It is stored, so that `updates`, `status`, the web UI and the
+ * metrics give the same answer without contacting the machines.
+ */
+import type { QueryResult } from '../query-result.ts';
+
+export interface Inventory {
+  readonly refreshedAtMs: number;
+  readonly rows: readonly InventoryRow[];
+  /** Why the cluster's guests could not be listed. If it is set, rows may be missing. */
+  readonly guestListError?: string;
+  /** One entry for each day with a refresh, oldest first. It covers the whole cluster. */
+  readonly history: readonly DailySecurityCount[];
+}
+
+export interface InventoryRow {
+  readonly kind: 'node' | 'guest' | 'machine';
+  /** The name of the node or guest, or the machine's key in the configuration. */
+  readonly name: string;
+  /** The name that plans and reports use, such as `pve1` or `ct 101 (dns)`. */
+  readonly title: string;
+  /** The node itself, or the node that hosts the guest. */
+  readonly node?: string;
+  readonly vmid?: number;
+  /** True for every node, and for the guests and machines that the configuration selects for patching. */
+  readonly enrolled: boolean;
+  /** The operating system or product that was last seen. */
+  readonly release?: Release;
+  /** The result of the last successful inspection. It is kept when a later one fails. */
+  readonly reading?: UpdateReading;
+  /** Why the latest refresh could not, or did not, inspect the machine. If it is set, `reading` is only the last known state. */
+  readonly readError?: string;
+  readonly lastPatchedAtMs?: number;
+  /** Why the next run will skip the machine. It is missing if the next run will include it. */
+  readonly skipReason?: { readonly why: string; readonly fix?: string };
+  readonly cveFixes: readonly CveFix[];
+}
+
+export interface Release {
+  /** The name and version, such as `Proxmox VE 8.4.1` or `Debian GNU/Linux 13 (trixie)`. */
+  readonly name: string;
+  /** The last day with security support, as `YYYY-MM-DD`. It is missing if the date is unknown or not announced. */
+  readonly supportEndsOn?: string;
+}
+
+export interface UpdateReading {
+  readonly readAtMs: number;
+  /** When the machine last fetched its package lists. Old lists hide updates, however recent the reading is. */
+  readonly listsFetchedAtMs: QueryResult<number>;
+  /** Every available update, including those that the configuration leaves out. */
+  readonly updates: readonly PendingUpdate[];
+  /** The number of further updates, on a system whose package manager proxroll can only ask for a count. */
+  readonly unnamedUpdates?: number;
+  /** The packages that have an update which apt does not install, for example because they are on hold. */
+  readonly keptBack: readonly string[];
+  /** The packages on hold (`apt-mark hold`), with or without an update. */
+  readonly heldPackages: readonly string[];
+  /** Why the machine needs a restart. The list is empty if it needs none. */
+  readonly restartReasons: QueryResult<readonly string[]>;
+}
+
+/** `unclassified` means that the vendor does not say which of its updates fix vulnerabilities, as is the case with Proxmox. */
+export const updateClasses = ['security', 'unclassified', 'other'] as const;
+export type UpdateClass = (typeof updateClasses)[number];
+
+export interface PendingUpdate {
+  readonly name: string;
+  /** The installed version. It is missing if the package is new. */
+  readonly from?: string;
+  readonly to: string;
+  readonly class: UpdateClass;
+  /** When an update of this package was first seen. A still newer version does not reset the time. */
+  readonly firstSeenAtMs: number;
+  /** The CVE ids that the new changelog entries name. It is missing if no attempt was made to read the changelog. */
+  readonly cves?: QueryResult<readonly string[]>;
+  /** True if the `upgrade` setting leaves this update out. */
+  readonly skippedByConfig?: true;
+}
+
+/** `installed` means that the fix is on disk, but the machine still runs the old code until it restarts. */
+export const cveFixStates = ['pending', 'installed', 'running'] as const;
+export type CveFixState = (typeof cveFixStates)[number];
+
+/** The CVEs that one version of a package names, and how far that version has got on a machine. */
+export interface CveFix {
+  readonly package: string;
+  readonly version: string;
+  readonly cves: readonly string[];
+  readonly state: CveFixState;
+  /** When the fix was first seen in this state. */
+  readonly sinceMs: number;
+}
+
+export interface DailySecurityCount {
+  /** The day in UTC, as `YYYY-MM-DD`. */
+  readonly day: string;
+  /** The security updates that were last known to be pending on all enrolled machines. */
+  readonly securityUpdates: number;
+  /** The enrolled machines without current data. Unless this is 0, `securityUpdates` may be too low. */
+  readonly unknownMachines: number;
+}
+
+export const maxInventoryHistoryDays = 180;
+
+/** Returns a key that identifies a row across refreshes and is safe to use in a URL after encoding, such as `guest/101`. */
+export function getInventoryRowId({ kind, name, vmid }: Pick<InventoryRow, 'kind' | 'name' | 'vmid'>): string {
+  return `${kind}/${vmid ?? name}`;
+}

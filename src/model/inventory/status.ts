@@ -1,0 +1,202 @@
+/** Decides the status of each machine and of the whole inventory. No other code may conclude that something is up to date. */
+import { compareNamesNaturally } from '../text/compare-names.ts';
+import type { Inventory, InventoryRow, UpdateReading } from './inventory.ts';
+
+/** The statuses, worst first. Only `up-to-date` may be shown as healthy. */
+export const updateStatuses = [
+  'out-of-support',
+  'security-updates',
+  'unknown',
+  'stale',
+  'restart-needed',
+  'updates',
+  'skipped',
+  'up-to-date',
+  'not-enrolled',
+] as const;
+export type UpdateStatus = (typeof updateStatuses)[number];
+
+export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
+  'out-of-support': 'out of support',
+  'security-updates': 'security updates',
+  unknown: 'unknown',
+  stale: 'stale',
+  'restart-needed': 'restart needed',
+  updates: 'updates',
+  skipped: 'skipped',
+  'up-to-date': 'up to date',
+  'not-enrolled': 'not enrolled',
+};
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+/** The refresh is daily, so this limit tolerates one missed refresh. */
+export const maxInventoryAgeMs = 2 * dayMs;
+/** A time further in the future than this comes from a wrong clock, and says nothing about the age of the data. */
+const maxClockSkewMs = hourMs;
+
+export interface UpdateCounts {
+  /** All available updates, including those that apt keeps back. */
+  readonly pending: number;
+  readonly security: number;
+  /** The updates whose vendor does not say whether they fix vulnerabilities. Show this number wherever `security` is shown. */
+  readonly unclassified: number;
+  /** When the oldest pending security update was first seen. */
+  readonly securitySinceMs?: number;
+}
+
+export interface AssessedRow {
+  readonly row: InventoryRow;
+  readonly status: UpdateStatus;
+  /** The counts are set only if the data is current. Otherwise they must be shown as unknown, never as 0. */
+  readonly counts?: UpdateCounts;
+  /** The counts of the last reading, however old it is. */
+  readonly lastKnownCounts?: UpdateCounts;
+  /** Why `counts` is missing, or why it is unknown whether a restart is needed. */
+  readonly whyUnknown?: string;
+  /** The time of the reading or of the package lists, whichever is older. */
+  readonly dataAsOfMs?: number;
+  /** It is missing if unknown. */
+  readonly needsRestart?: boolean;
+  readonly isOutOfSupport: boolean;
+}
+
+export interface InventoryAssessment {
+  /** The worst status of the enrolled machines. It is `unknown` if there are none, or if rows may be missing. */
+  readonly status: UpdateStatus;
+  /** All rows, worst first. Guests that are not enrolled come last. */
+  readonly rows: readonly AssessedRow[];
+  readonly totals: InventoryTotals;
+}
+
+/** All numbers except `notEnrolled` cover only enrolled machines. */
+export interface InventoryTotals {
+  readonly enrolled: number;
+  readonly notEnrolled: number;
+  /** The last known updates. They are a lower bound unless `unknown` is 0. */
+  readonly updates: UpdateCounts;
+  /** The machines whose data is missing, incomplete or stale. */
+  readonly unknown: number;
+  readonly outOfSupport: number;
+  readonly needRestart: number;
+  readonly skipped: number;
+}
+
+/** Assesses the given rows. To assess only what an account may see, filter the rows first. */
+export function assessInventory(inventory: Pick<Inventory, 'rows' | 'guestListError'>, nowMs: number): InventoryAssessment {
+  const rows = inventory.rows.map((row) => assessInventoryRow(row, nowMs)).sort(compareWorstFirst);
+  const enrolled = rows.filter(({ row }) => row.enrolled);
+  const worst = enrolled[0]?.status ?? 'unknown';
+  const mayLackRows = inventory.guestListError !== undefined;
+  const countRows = (matches: (assessed: AssessedRow) => boolean) => enrolled.filter(matches).length;
+  return {
+    status: mayLackRows && getRank(worst) > getRank('unknown') ? 'unknown' : worst,
+    rows,
+    totals: {
+      enrolled: enrolled.length,
+      notEnrolled: rows.length - enrolled.length,
+      updates: sumCounts(enrolled.flatMap(({ lastKnownCounts }) => lastKnownCounts ?? [])),
+      unknown: countRows(({ whyUnknown }) => whyUnknown !== undefined),
+      outOfSupport: countRows(({ isOutOfSupport }) => isOutOfSupport),
+      needRestart: countRows(({ needsRestart }) => needsRestart === true),
+      skipped: countRows(({ row }) => row.skipReason !== undefined),
+    },
+  };
+}
+
+export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRow {
+  const { reading, readError } = row;
+  const isOutOfSupport = hasSupportEnded(row.release?.supportEndsOn, nowMs);
+  const finish = (status: UpdateStatus, details: Partial<AssessedRow>): AssessedRow => ({
+    row,
+    status: isOutOfSupport ? 'out-of-support' : status,
+    isOutOfSupport,
+    ...details,
+  });
+  const unread = row.enrolled ? 'unknown' : 'not-enrolled';
+  if (reading === undefined) return finish(unread, { whyUnknown: readError ?? 'it has not been inspected yet' });
+
+  const { readAtMs, listsFetchedAtMs, restartReasons } = reading;
+  const counts = countUpdates(reading);
+  const lastKnown = {
+    lastKnownCounts: counts,
+    ...(listsFetchedAtMs.known ? { dataAsOfMs: Math.min(readAtMs, listsFetchedAtMs.value) } : {}),
+  };
+  if (readError !== undefined) return finish(unread, { ...lastKnown, whyUnknown: readError });
+  if (!isRecent(readAtMs, nowMs)) return finish('stale', { ...lastKnown, whyUnknown: 'it has not been inspected in the last two days' });
+
+  const observed = { ...lastKnown, ...(restartReasons.known ? { needsRestart: restartReasons.value.length > 0 } : {}) };
+  const whyStale = explainStalePackageLists(listsFetchedAtMs, nowMs);
+  // Old package lists can hide updates, but the security updates that they do show are real.
+  if (whyStale !== undefined) return finish(counts.security > 0 ? 'security-updates' : 'stale', { ...observed, whyUnknown: whyStale });
+
+  const current = {
+    ...observed,
+    counts,
+    ...(restartReasons.known ? {} : { whyUnknown: `cannot tell whether it needs a restart: ${restartReasons.why}` }),
+  };
+  if (counts.security > 0) return finish('security-updates', current);
+  if (current.needsRestart === undefined) return finish('unknown', current);
+  if (current.needsRestart) return finish('restart-needed', current);
+  if (counts.pending > 0) return finish('updates', current);
+  if (!row.enrolled) return finish('not-enrolled', current);
+  return finish(row.skipReason === undefined ? 'up-to-date' : 'skipped', current);
+}
+
+/** Returns why package lists of this age cannot show that nothing is pending, or `undefined` if they are recent. */
+export function explainStalePackageLists(fetchedAtMs: UpdateReading['listsFetchedAtMs'], nowMs: number): string | undefined {
+  if (!fetchedAtMs.known) return fetchedAtMs.why;
+  return isRecent(fetchedAtMs.value, nowMs) ? undefined : 'its package lists have not been refreshed in the last two days';
+}
+
+/** @param supportEndsOn - The last supported day, as `YYYY-MM-DD`. */
+export function hasSupportEnded(supportEndsOn: string | undefined, nowMs: number): boolean {
+  return supportEndsOn !== undefined && nowMs >= Date.parse(supportEndsOn) + dayMs;
+}
+
+function isRecent(atMs: number, nowMs: number): boolean {
+  return nowMs - atMs <= maxInventoryAgeMs && atMs - nowMs <= maxClockSkewMs;
+}
+
+function countUpdates({ updates, keptBack, unnamedUpdates = 0 }: UpdateReading): UpdateCounts {
+  const security = updates.filter((update) => update.class === 'security');
+  // apt does not print the repository of a package that it keeps back, so such an update may be a security update.
+  const withoutDetails = keptBack.length + unnamedUpdates;
+  return {
+    pending: updates.length + withoutDetails,
+    security: security.length,
+    unclassified: updates.filter((update) => update.class === 'unclassified').length + withoutDetails,
+    ...findEarliest(security.map(({ firstSeenAtMs }) => firstSeenAtMs)),
+  };
+}
+
+function sumCounts(all: readonly UpdateCounts[]): UpdateCounts {
+  const sum = (key: 'pending' | 'security' | 'unclassified') => all.reduce((total, counts) => total + counts[key], 0);
+  return {
+    pending: sum('pending'),
+    security: sum('security'),
+    unclassified: sum('unclassified'),
+    ...findEarliest(all.flatMap(({ securitySinceMs }) => securitySinceMs ?? [])),
+  };
+}
+
+function findEarliest(timesMs: readonly number[]): Pick<UpdateCounts, 'securitySinceMs'> {
+  return timesMs.length === 0 ? {} : { securitySinceMs: timesMs.reduce((a, b) => Math.min(a, b)) };
+}
+
+function getRank(status: UpdateStatus): number {
+  return updateStatuses.indexOf(status);
+}
+
+const kindOrder: readonly InventoryRow['kind'][] = ['node', 'machine', 'guest'];
+
+function compareWorstFirst(a: AssessedRow, b: AssessedRow): number {
+  return (
+    Number(b.row.enrolled) - Number(a.row.enrolled) ||
+    getRank(a.status) - getRank(b.status) ||
+    (b.lastKnownCounts?.security ?? 0) - (a.lastKnownCounts?.security ?? 0) ||
+    kindOrder.indexOf(a.row.kind) - kindOrder.indexOf(b.row.kind) ||
+    (a.row.vmid ?? 0) - (b.row.vmid ?? 0) ||
+    compareNamesNaturally(a.row.name, b.row.name)
+  );
+}
