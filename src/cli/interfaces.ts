@@ -29,7 +29,7 @@ import type { NotificationReceiverSet } from './actions/loaded-receivers.ts';
 import type { ReportWriteResult } from './actions/report-files.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
-export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan'> {
+export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'> {
   readonly debug: boolean;
   /** Names the user on whose behalf this process acts, if that is not the user who started it. */
   readonly caller?: string;
@@ -111,7 +111,8 @@ export interface CliActions {
   /** Runs the preflight checks. The returned plan covers only the cluster nodes, and the package lists are not refreshed first. */
   check(): Promise<PlanResult>;
   /**
-   * Builds a plan and saves it, so that it can be approved and compared later.
+   * Builds a plan and saves it, so that it can be approved and compared later. The maintenance windows are not checked, because the
+   * plan may be executed at another time.
    *
    * @param options.nodes Limits the plan to these nodes. An empty list means all nodes.
    * @param options.onRefresh If given, package lists are refreshed first, unless a finding already blocks the run.
@@ -153,7 +154,7 @@ export interface CliActions {
    *
    * @throws CommandRefusedError if systemd rejects the start.
    */
-  startService(request: { readonly nodes: readonly string[]; readonly plan?: string }): Promise<void>;
+  startService(request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'>): Promise<void>;
   /**
    * Checks whether `proxroll.service` is active. The run's journal cannot answer this, because it still says "running" after the process
    * has died.

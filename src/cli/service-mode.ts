@@ -1,6 +1,6 @@
 /** Implements `run --service`, which executes the run in this process and logs each event with a journald priority. */
 import { pluralize } from '../model/text/format.ts';
-import { omitUndefined } from '../model/omit-undefined.ts';
+import type { OperatorTrigger } from '../gates/admission.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
@@ -13,13 +13,18 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import { getOutcomeExitCode } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 
-export async function runAsSystemdService(session: CliSession, nodes: readonly string[], plan?: string): Promise<ExitCode> {
+/**
+ * Executes the run as `proxroll.service`.
+ *
+ * @param operator - What the command line asks for. It does not apply if the timer started the service.
+ */
+export async function runAsSystemdService(session: CliSession, nodes: readonly string[], operator: OperatorTrigger): Promise<ExitCode> {
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   const actions = await session.connect();
   actions.setServiceStatus('inspecting the cluster');
   const outcome = await actions.startOrResume({
     nodes,
-    trigger: session.environment.startedByTimer ? { kind: 'timer' } : { kind: 'operator', ...omitUndefined({ plan }) },
+    trigger: session.environment.startedByTimer ? { kind: 'timer' } : operator,
     dryRun: false,
     onWait: (findings, remainingMs) => {
       const text = formatScheduledRunWaitMessage(findings, remainingMs);
@@ -44,7 +49,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   );
   await actions.flushListeners();
   // If the run was cancelled while its pause notification was being sent, the service continues in order to carry out the cancellation.
-  if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, plan);
+  if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, operator);
   // A pause that the operator requested must not mark the unit as failed.
   const exit = outcome.kind === 'paused' && outcome.state.paused?.code === 'asked' ? Exit.ok : getOutcomeExitCode(outcome);
   if (exit !== Exit.ok) write('info', formatExitCodeNote(exit));

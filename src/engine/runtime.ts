@@ -47,6 +47,11 @@ export function createRebootOnlyRuntime(runtime: Runtime): Runtime {
   return { ...runtime, config: { ...runtime.config, upgrade: 'none', reboot: 'always' } };
 }
 
+/** Returns a copy of the runtime in which machines may be patched at any time. */
+export function withoutMaintenanceWindows(runtime: Runtime): Runtime {
+  return { ...runtime, config: { ...runtime.config, windows: [] } };
+}
+
 export function listStageNames({ nodes, later }: Stages): readonly string[] {
   return [nodes.name, ...later.map(({ name }) => name)];
 }

@@ -15,9 +15,17 @@ import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.t
 
 /**
  * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
- * the boot unit that resumes an interrupted run. If `plan` is set, only the plan with that digest may run.
+ * the boot unit that resumes an interrupted run.
  */
-export type RunTrigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
+export type RunTrigger = { readonly kind: 'timer' } | OperatorTrigger;
+
+export interface OperatorTrigger {
+  readonly kind: 'operator';
+  /** If this is set, only the plan with that digest may run. */
+  readonly plan?: string;
+  /** Set by `--now`, which lets the run work outside the maintenance windows. */
+  readonly ignoreWindows?: true;
+}
 
 /** The fields of an unfinished run that are needed to decide whether it may resume. */
 export interface UnfinishedRun {
@@ -28,6 +36,8 @@ export interface UnfinishedRun {
   readonly trigger?: 'timer';
   /** The digest of the plan that was approved or requested when the run started. */
   readonly approved?: string;
+  /** Set if an operator started or resumed the run with `--now`. */
+  readonly ignoreWindows?: true;
   /** The run's plan. It is present only if the run was already allowed to start, because the plan is journaled after that decision. */
   readonly plan?: Plan;
 }
@@ -116,6 +126,14 @@ export function getOriginalRunTrigger(trigger: RunTrigger, run: UnfinishedRun | 
   if (run === undefined) return trigger;
   if (run.trigger === 'timer') return { kind: 'timer' };
   return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
+}
+
+/**
+ * Returns true if the run may work outside the maintenance windows. An operator grants this for one run, and it lasts until that run ends.
+ * The timer always keeps to the windows, because nobody is watching when it starts or resumes a run.
+ */
+export function mayIgnoreMaintenanceWindows(trigger: RunTrigger, run?: Pick<UnfinishedRun, 'ignoreWindows'>): boolean {
+  return trigger.kind === 'operator' && (trigger.ignoreWindows === true || run?.ignoreWindows === true);
 }
 
 export function triggerRequiresPlanApproval(origin: RunTrigger, config: Pick<Config, 'timer'>): boolean {

@@ -9,6 +9,9 @@ const plan = z.string().regex(/^[0-9a-f]{12}$/);
  */
 const pausedAtMs = z.coerce.number().positive();
 
+/** The value of a form field with which the user allows one run to work outside the maintenance windows, like `--now`. */
+const ignoreWindows = z.literal('yes').optional();
+
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */
   z.strictObject({ wish: z.literal('resources') }),
@@ -17,11 +20,11 @@ const actionSchema = z.discriminatedUnion('wish', [
   /** Queries the cluster and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
   z.strictObject({ wish: z.literal('pause'), run }),
-  z.strictObject({ wish: z.literal('resume'), run, pausedAtMs }),
+  z.strictObject({ wish: z.literal('resume'), run, pausedAtMs, ignoreWindows }),
   z.strictObject({ wish: z.literal('cancel'), run }),
   z.strictObject({ wish: z.literal('hold') }),
   z.strictObject({ wish: z.literal('unhold') }),
-  z.strictObject({ wish: z.literal('start'), plan }),
+  z.strictObject({ wish: z.literal('start'), plan, ignoreWindows }),
   z.strictObject({ wish: z.literal('approve'), plan }),
   /** Simulates a run in which the given node does not come back from its reboot. */
   z.strictObject({ wish: z.literal('what-if'), node: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/) }),
@@ -54,6 +57,8 @@ const factsSchema = z.strictObject({
   /** The digest of the plan that is approved for scheduled runs, and who approved it. */
   approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
   nextRunAtMs: z.number().optional(),
+  /** When the next maintenance window opens. It is present only while none is open, when starting a run needs `ignoreWindows`. */
+  nextWindowAtMs: z.number().optional(),
   /** A request to pause or cancel that the active run has not acted on yet. */
   asked: z.strictObject({ wish: z.enum(['pause', 'cancel']), by: z.string().optional(), atMs: z.number() }).optional(),
   /** The other nodes of the cluster. The page links to them while this node reboots. */

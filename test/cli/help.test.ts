@@ -88,7 +88,8 @@ const helps: readonly [argv: string, text: string][] = [
       --stage <name>   limit the run to this stage: pve, guests, machines, unifi,
                        certificates or exporters; can be repeated
       --plan <digest>  run this plan without asking; abort if the plan has changed
-      --reboot-only    reboot every node once without installing updates
+      --now            ignore the maintenance windows for this run
+  --reboot-only    reboot every node once without installing updates
       --renew          renew every certificate, even if it is not due for renewal
       -y, --yes        do not ask for confirmation
       --json           print the outcome as JSON; needs --yes or --dry-run

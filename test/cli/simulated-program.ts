@@ -225,7 +225,8 @@ export class SimulatedProgram {
     return {
       before: ({ commands: [{ argv } = { argv: [] }] }) => {
         if (argv.join(' ') === 'systemctl start proxroll.service') {
-          this.#carried = this.#start();
+          const request = /^PROXROLL_ARGS=(.*)$/m.exec(this.disk.files.get('request.env') ?? '')?.[1] ?? '';
+          this.#carried = this.#start(['run', '--service', ...request.split(' ').filter((option) => option === '--now')]);
           return answer('');
         }
         if (argv[0] === 'busctl' && this.nextStartMs !== undefined) return answer(`t ${this.nextStartMs * 1000}\n`);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   admitRun,
+  mayIgnoreMaintenanceWindows,
   getOriginalRunTrigger,
   type RunAdmissionRequest,
   type RunAdmissionVerdict,
@@ -176,3 +177,16 @@ for (const [what, findings, progress, verdict] of waits)
 test('never makes an operator wait', () => {
   assert.deepEqual(decide({ trigger: operator, findings: [backup], wait: waited({}) }), { kind: 'blocked', findings: [backup] });
 });
+
+for (const [title, trigger, run, expected] of [
+  ['an operator without --now', { kind: 'operator' }, undefined, false],
+  ['an operator with --now', { kind: 'operator', ignoreWindows: true }, undefined, true],
+  ['an operator who resumes an ordinary run', { kind: 'operator' }, {}, false],
+  ['an operator who resumes an ordinary run with --now', { kind: 'operator', ignoreWindows: true }, {}, true],
+  ['an operator who resumes a run that was started with --now', { kind: 'operator' }, { ignoreWindows: true }, true],
+  ['the timer', { kind: 'timer' }, undefined, false],
+  ['the timer when it resumes a run that was started with --now', { kind: 'timer' }, { ignoreWindows: true }, false],
+] as const)
+  test(`${expected ? 'ignores' : 'enforces'} the maintenance windows for ${title}`, () => {
+    assert.equal(mayIgnoreMaintenanceWindows(trigger, run), expected);
+  });

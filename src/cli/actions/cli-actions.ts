@@ -3,6 +3,7 @@ import { CommandFailedError, type HostShell } from '../../clients/core/command.t
 import { clusterMembersQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { nextTimerStartQuery, proxrollServiceStateQuery, startProxrollService, disableWebUi } from '../../clients/linux/proxroll-units.ts';
+import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { readApproval, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
 import { fetchPlanChangelogs } from '../../engine/planning/changelogs.ts';
@@ -19,7 +20,7 @@ import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
-import { restrictRuntimeToStages, listStageNames, type Runtime } from '../../engine/runtime.ts';
+import { restrictRuntimeToStages, listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
@@ -68,7 +69,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       };
     },
     plan: async ({ nodes, onRefresh }) => {
-      const planned = await discoverClusterAndBuildPlan(runtime, nodes, onRefresh);
+      const planned = await discoverClusterAndBuildPlan(withoutMaintenanceWindows(runtime), nodes, onRefresh);
       const isFullPlan = nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
       await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);
       return planned;
@@ -90,7 +91,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     observe: () => discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), []),
     startOrResume: async (options) =>
       options.dryRun
-        ? performDryRun(runtime, options, await findBlockingRun(actions))
+        ? performDryRun(
+            mayIgnoreMaintenanceWindows(options.trigger) ? withoutMaintenanceWindows(runtime) : runtime,
+            options,
+            await findBlockingRun(actions),
+          )
         : executeRunInProcess(runtime, options, {
             stop: getStopSignal(),
             listener,
@@ -100,7 +105,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
           }),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => listener.flush(getStopSignal().aborted),
-    startService: async ({ nodes, plan }) => {
+    startService: async (request) => {
       const { caller: _caller, ...requestOptions } = globals;
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
@@ -110,7 +115,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
           'give an absolute path that contains no spaces or quotes',
         );
       await assertTimerIsNotWaiting();
-      await saveRunRequest(store, { nodes, ...requestOptions, ...omitUndefined({ plan }) });
+      await saveRunRequest(store, { ...requestOptions, ...request });
       try {
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
         // the resumed run.

@@ -7,8 +7,9 @@ import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { summarizeRehearsalOutcome } from '../../report/rehearsal/rehearsal.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
+import { getNextWindowOpeningMs } from '../../engine/safety/time-left.ts';
 import type { CliActions, WebUiProcessDependencies, PlanResult } from '../interfaces.ts';
-import { connectIgnoringMaintenanceWindows, approveSavedPlan } from '../commands/approve.ts';
+import { approveSavedPlan } from '../commands/approve.ts';
 import { performWebUiActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../plan-output.ts';
 import { predictWhetherRunMayStart } from '../preview-admission.ts';
@@ -38,9 +39,9 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'resources':
       return { resources: await (await session.connectForControl()).listResources() };
     case 'facts':
-      return { facts: await readFactsForPage(await session.connectForRecords(), session.environment.clock.now()) };
+      return { facts: await readFactsForPage(session) };
     case 'look':
-      await buildFreshPlan(await connectIgnoringMaintenanceWindows(session));
+      await buildFreshPlan(await session.connect());
       return { said: 'The plan is up to date' };
     case 'pause':
       return pause(session, action.run);
@@ -51,7 +52,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'resume':
       return resume(session, action);
     case 'start':
-      return start(session, action.plan);
+      return start(session, action);
     case 'approve':
       return approve(session, action.plan);
     case 'what-if': {
@@ -74,7 +75,10 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
   }
 }
 
-async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebUiRootOnlyData> {
+async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData> {
+  const actions = await session.connectForRecords();
+  const atMs = session.environment.clock.now();
+  const windowOpensMs = getNextWindowOpeningMs(await session.config(), atMs);
   const [holds, others, approval, next, controlRequest] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
@@ -88,6 +92,7 @@ async function readFactsForPage(actions: CliActions, atMs: number): Promise<WebU
     ...omitUndefined({
       approved: approval === undefined ? undefined : { digest: approval.digest, ...omitUndefined({ by: approval.by }) },
       nextRunAtMs: next?.startsMs,
+      nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
       asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
     }),
   };
@@ -113,7 +118,10 @@ async function pause(session: CliSession, run: string): Promise<WebUiActionResul
  * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem that the user
  * has not seen.
  */
-async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAction, { wish: 'resume' }>): Promise<WebUiActionResult> {
+async function resume(
+  session: CliSession,
+  { run, pausedAtMs, ignoreWindows }: Extract<WebUiAction, { wish: 'resume' }>,
+): Promise<WebUiActionResult> {
   const actions = await session.connect();
   // The service's state is read before the journal, because an inactive service cannot change the journal after it has been read.
   const isServiceActive = await actions.isServiceActive();
@@ -125,7 +133,7 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAct
       state.paused?.what ?? '',
       'read why the run paused this time before you resume it',
     );
-  await actions.startService({ nodes: [] });
+  await actions.startService({ nodes: [], ...toWindowOverride(ignoreWindows) });
   return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
 }
 
@@ -135,20 +143,28 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<WebUiAct
  *
  * @throws CommandRefusedError if the run may not start.
  */
-async function start(session: CliSession, digest: string): Promise<WebUiActionResult> {
+async function start(
+  session: CliSession,
+  { plan: digest, ignoreWindows }: Extract<WebUiAction, { wish: 'start' }>,
+): Promise<WebUiActionResult> {
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
   const { findings, plan } = await buildFreshPlan(actions);
-  const preview = await predictWhetherRunMayStart(session, actions, digest, { findings, plan });
+  const request = { plan: digest, ...toWindowOverride(ignoreWindows) };
+  const preview = await predictWhetherRunMayStart(session, actions, { kind: 'operator', ...request }, { findings, plan });
   const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
   if (blocker !== undefined) throw toStartRefusal(blocker);
   if (preview.kind === 'plan-changed') {
     const { what, seen } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
     throw new CommandRefusedError(what, seen, 'review the new plan, then start it');
   }
-  await actions.startService({ nodes: [], plan: digest });
+  await actions.startService({ nodes: [], ...request });
   return { said: 'The run is starting' };
+}
+
+function toWindowOverride(field: 'yes' | undefined): { readonly ignoreWindows?: true } {
+  return field === 'yes' ? { ignoreWindows: true } : {};
 }
 
 function toStartRefusal({ what, seen, next }: Finding): CommandRefusedError {

@@ -58,14 +58,6 @@ export async function approveSavedPlan(actions: CliActions, digest: string): Pro
   await actions.approve(digest);
 }
 
-/**
- * Connects to the cluster with the maintenance windows removed from the configuration. Whether a window is open now does not matter for a
- * plan that is executed later.
- */
-export async function connectIgnoringMaintenanceWindows(session: CliSession): Promise<CliActions> {
-  return session.environment.connect(session.globals, { ...(await session.config()), windows: [] }, 'cluster');
-}
-
 /** Shows the current plan and asks for confirmation. Returns its digest, or `undefined` if nothing was approved. */
 async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<string | undefined> {
   if (!yes && !session.environment.interactive)
@@ -74,7 +66,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
       '',
       'pass the digest (proxroll approve DIGEST), or add --yes',
     );
-  const actions = await connectIgnoringMaintenanceWindows(session);
+  const actions = await session.connect();
   const { findings, plan } = await actions.plan({
     nodes: [],
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),

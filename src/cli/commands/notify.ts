@@ -82,8 +82,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
 async function announceNextRun(session: CliSession): Promise<string> {
   const config = await session.config();
   if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';
-  // Maintenance windows are ignored here, because it does not matter whether a window is open a day before the run.
-  const actions = await session.environment.connect(session.globals, { ...config, windows: [] }, 'records');
+  const actions = await session.connectForRecords();
   const next = await actions.getNextTimerStart();
   if (next === undefined) return 'no plan was sent, because proxroll.timer is off';
   const { startsMs, isAnnounced } = next;

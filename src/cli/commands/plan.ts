@@ -6,7 +6,9 @@ import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
+import type { RunRequest } from '../../engine/lifecycle/run-request.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
+import { listClosedWindowFindings } from '../../engine/safety/time-left.ts';
 import { Exit } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine } from '../file-arguments.ts';
 import { hasJsonOption, addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
@@ -48,7 +50,12 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
     blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatPackageListRefreshNotice(machines)) } : {};
   const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
-  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
+  // A closed maintenance window is only a warning here, because the plan can be approved now and executed later.
+  const closedWindow = listClosedWindowFindings(await session.config(), session.environment.clock.now()).map((finding) => ({
+    ...finding,
+    severity: 'warning' as const,
+  }));
+  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...closedWindow, ...checkFindings];
   const blocked = findings.some(isBlockingFinding);
   const digest = computePlanDigest(plan);
   if (json)
@@ -57,9 +64,15 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
     if (!blocked && !isEmptyPlan(plan))
-      session.print(`To run exactly this plan: ${formatProxrollCommand('run', { ...session.buildRunRequest(node), plan: digest })}`);
+      session.print(formatRunHint({ ...session.buildRunRequest(node), plan: digest }, closedWindow.length > 0));
   }
   session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+}
+
+function formatRunHint(request: RunRequest, isWindowClosed: boolean): string {
+  const command = formatProxrollCommand('run', request);
+  if (!isWindowClosed) return `To run exactly this plan: ${command}`;
+  return `To run exactly this plan in a window: ${command}\nTo run it now: ${formatProxrollCommand('run', { ...request, ignoreWindows: true })}`;
 }
 
 async function showPlanDiff(session: CliSession, first: string, second: string, json: boolean): Promise<void> {

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatList } from '../../model/text/format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
@@ -9,8 +10,9 @@ export function addResumeCommand(program: Command, session: CliSession): void {
   program
     .command('resume')
     .description('continue a paused or interrupted run, and watch it')
+    .option('--now', 'ignore the maintenance windows for the rest of this run')
     .option('--json', 'print the outcome as JSON')
-    .action(async ({ json }: { json?: true }) => {
+    .action(async ({ now, json }: { now?: true; json?: true }) => {
       const actions = await session.connect();
       // The service's state is read before the journal. In the other order, a run that ends between the two reads would look interrupted,
       // and a new run would be started.
@@ -23,8 +25,9 @@ export function addResumeCommand(program: Command, session: CliSession): void {
       }
       if (!isRunning) {
         for (const text of listProblemsIgnoredAfterResume(state)) session.printNotice(text);
-        await actions.startService({ nodes: [] });
-      }
+        await actions.startService({ nodes: [], ...omitUndefined({ ignoreWindows: now }) });
+      } else if (now && state.ignoreWindows !== true)
+        session.printNotice('The run is in progress, so --now has no effect. If it pauses, repeat this command.');
       session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
     });
 }

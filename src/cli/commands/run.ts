@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 import { parseConfigText } from '../../config/load.ts';
 import { defaultConfigFile } from '../../config/source.ts';
+import type { OperatorTrigger } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -23,6 +24,7 @@ import { findBlockingRun } from '../unfinished-run.ts';
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
   readonly plan?: string;
+  readonly now?: true;
   readonly yes?: true;
   readonly service?: true;
   readonly json?: true;
@@ -35,6 +37,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .option('--dry-run', 'show the steps of a run without changing anything');
   addNodeAndStageOptions(run)
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
+    .option('--now', 'ignore the maintenance windows for this run')
     .option('--reboot-only', 'reboot every node once without installing updates')
     .option('--renew', 'renew every certificate, even if it is not due for renewal')
     .option('-y, --yes', 'do not ask for confirmation')
@@ -44,16 +47,21 @@ export function addRunCommand(program: Command, session: CliSession): void {
       session.setRunScope(options);
       if (options.service) {
         session.inService = true;
-        session.exit = await runAsSystemdService(session, options.node ?? [], options.plan);
+        session.exit = await runAsSystemdService(session, options.node ?? [], toTrigger(options));
       } else if (options.dryRun) await dryRun(session, options);
       else await startAndFollow(session, options);
     });
 }
 
-async function dryRun(session: CliSession, { node = [], plan: approved, json }: RunOptions): Promise<void> {
+function toTrigger({ plan, now }: RunOptions): OperatorTrigger {
+  return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now }) };
+}
+
+async function dryRun(session: CliSession, options: RunOptions): Promise<void> {
+  const { node = [], json } = options;
   const view = createPlainLogView(session.environment.err, session.globals.debug);
   const actions = await session.connect();
-  const trigger = { kind: 'operator', ...omitUndefined({ plan: approved }) } as const;
+  const trigger = toTrigger(options);
   const outcome = await actions.startOrResume({
     nodes: node,
     trigger,
@@ -62,7 +70,7 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
     onEvent: (entry, state) => view.showEntry(entry, state),
   });
   if ('plan' in outcome) {
-    const preview = await predictWhetherRunMayStart(session, actions, approved, outcome);
+    const preview = await predictWhetherRunMayStart(session, actions, trigger, outcome);
     if (preview.kind === 'plan-changed')
       throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
   }
@@ -72,7 +80,8 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
   if (outcome.kind === 'blocked') session.exit = (await findBlockingRun(actions))?.exit ?? session.exit;
 }
 
-async function startAndFollow(session: CliSession, { node = [], plan: approved, yes: hasYesOption, json }: RunOptions): Promise<void> {
+async function startAndFollow(session: CliSession, options: RunOptions): Promise<void> {
+  const { node = [], plan: approved, now, yes: hasYesOption, json } = options;
   const { environment } = session;
   const yes = hasYesOption === true || approved !== undefined;
   if (!yes && (json === true || !environment.interactive)) {
@@ -89,13 +98,15 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     const { what, seen, next } = blockingRun.finding;
     throw new CommandRefusedError(`${what}, so nothing was started`, seen, next, blockingRun.exit);
   }
-  const { findings, plan } = await actions.plan({
+  const planned = await actions.plan({
     nodes: node,
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
-  const preview = await predictWhetherRunMayStart(session, actions, approved, { findings, plan });
-  if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, { node });
+  const preview = await predictWhetherRunMayStart(session, actions, toTrigger(options), planned);
+  const { plan } = planned;
+  const { findings } = preview.kind === 'blocked' ? preview : planned;
+  if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, options);
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), earlier);
   if (json) session.printNotice(text);
   else session.print(text);
@@ -112,7 +123,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     session.printNotice('Nothing was started.');
     return;
   }
-  await actions.startService({ nodes: node, ...omitUndefined({ plan: approved }) });
+  await actions.startService({ nodes: node, ...omitUndefined({ plan: approved, ignoreWindows: now }) });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
 

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { formatSkipReasons } from '../../report/plan/findings.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { listClosedWindowFindings } from '../../engine/safety/time-left.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
@@ -15,8 +16,9 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
+      const closedWindow = listClosedWindowFindings(await session.config(), planned.snapshot.takenAtMs);
       const blockingRun = await findBlockingRun(actions);
-      const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
+      const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...[...closedWindow, ...planned.findings]];
       const reasons = explainSkippedNodesAndGuests(subject, { ...planned, findings }, config);
       if (reasons === undefined)
         throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');

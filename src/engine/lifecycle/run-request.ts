@@ -16,10 +16,12 @@ export interface RunRequest {
   readonly rebootOnly?: true;
   readonly renew?: true;
   readonly stages?: readonly string[];
+  readonly ignoreWindows?: true;
 }
 
-/** Returns the arguments for `proxroll run`. All of them except `--plan` are also valid for `proxroll plan`. */
-export function buildRunCliArguments({ nodes, plan, configFile, debug, rebootOnly, renew, stages = [] }: RunRequest): readonly string[] {
+/** Returns the arguments for `proxroll run`. All of them except `--now` and `--plan` are also valid for `proxroll plan`. */
+export function buildRunCliArguments(request: RunRequest): readonly string[] {
+  const { nodes, plan, configFile, debug, rebootOnly, renew, stages = [], ignoreWindows } = request;
   return [
     ...(configFile === undefined ? [] : ['-c', configFile]),
     ...(debug === true ? ['-d'] : []),
@@ -27,6 +29,7 @@ export function buildRunCliArguments({ nodes, plan, configFile, debug, rebootOnl
     ...stages.flatMap((stage) => ['--stage', stage]),
     ...(rebootOnly === true ? ['--reboot-only'] : []),
     ...(renew === true ? ['--renew'] : []),
+    ...(ignoreWindows === true ? ['--now'] : []),
     ...(plan === undefined ? [] : ['--plan', plan]),
   ];
 }

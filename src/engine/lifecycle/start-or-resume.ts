@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { listChangedSettings } from '../../config/format.ts';
-import { admitRun } from '../../gates/admission.ts';
+import { admitRun, mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
@@ -26,7 +26,7 @@ import {
   removeResumeMarker,
 } from '../journal/stored-runs.ts';
 import { wrapShellToAbortQueriesOnStop } from '../steps/unresponsive-hosts.ts';
-import { restrictRuntimeToStages, createRebootOnlyRuntime, type Runtime, type Stages } from '../runtime.ts';
+import { restrictRuntimeToStages, createRebootOnlyRuntime, withoutMaintenanceWindows, type Runtime, type Stages } from '../runtime.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
@@ -72,9 +72,10 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resumeRun(runtime, options, unfinished, true);
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
+  const admitted = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
   return unfinished === undefined
-    ? beginRun(runtime, options)
-    : resumeRun(withOriginalOptions(runtime, unfinished), options, unfinished, false);
+    ? beginRun(admitted, options)
+    : resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);
 }
 
 function createBusyFinding(holder: string): Finding {
@@ -124,6 +125,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
       only: options.only,
       ...omitUndefined({ stages: runtime.onlyStages, approved: decision.approved, by: options.by }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
+      ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
       ...(runtime.config.upgrade === 'none'
         ? { rebootOnly: runtime.config.reboot === 'always' ? ('all' as const) : ('due' as const) }
         : {}),
@@ -171,13 +173,15 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
     await clearLastStartAttempt(store);
     if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
     const settings = listChangedSettings(runtime.config);
+    const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
     await journal.record({
       type: 'run.resumed',
       node: first.ownNode,
       bootId: getNodeBootId(first, first.ownNode),
       version: runtime.version,
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
-      ...(unfinished.phase === 'paused' ? omitUndefined({ by: options.by }) : {}),
+      ...(unfinished.phase === 'paused' || startsIgnoringWindows ? omitUndefined({ by: options.by }) : {}),
+      ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
     });
     return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
   });

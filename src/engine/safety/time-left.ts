@@ -1,12 +1,13 @@
 /** Checks whether another machine can be patched before the maintenance window closes and before the run reaches its time limit. */
 import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
+import type { Finding } from '../../model/run/finding.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { parseMaintenanceWindow, getMaintenanceWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
 
-const nextWindowHint = 'proxroll.timer will resume the run in the next window; to resume it manually in that window: proxroll resume';
+const nextWindowHint = 'proxroll.timer will resume the run in the next window; to continue outside the windows: proxroll resume --now';
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
 export interface PatchDurationEstimate {
@@ -57,6 +58,22 @@ export function getConfiguredWindowStatus(config: Config, nowMs: number): Mainte
   if (config.windows.length === 0) return { kind: 'always' };
   const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
   return getMaintenanceWindowStatus(windows, nowMs, config.time_zone);
+}
+
+/** Returns the finding that blocks a run outside the maintenance windows, or an empty list if a run may work at this time. */
+export function listClosedWindowFindings(config: Config, nowMs: number): readonly Finding[] {
+  const window = getConfiguredWindowStatus(config, nowMs);
+  if (window.kind !== 'closed') return [];
+  return [
+    {
+      check: 'window',
+      severity: 'blocker',
+      subject: 'cluster',
+      what: 'no maintenance window is open',
+      seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
+      next: 'wait for the next window, or add --now to proxroll run or proxroll resume',
+    },
+  ];
 }
 
 /** Returns the time at which the next window opens, or the current time if one is open or none is configured. */

@@ -29,6 +29,8 @@ export type RunEvent =
        * Set if the systemd timer started the run. It is missing if a user started the run, and in journals written by 0.3.0 and earlier.
        */
       readonly trigger?: 'timer';
+      /** Set if the user in `by` allowed this run to work outside the maintenance windows (`--now`). */
+      readonly ignoreWindows?: true;
       /**
        * If this is set, the run only reboots nodes and installs nothing. `all` reboots every node (`--reboot-only`), and `due` reboots only
        * the nodes that need it (`upgrade: none`).
@@ -51,6 +53,8 @@ export type RunEvent =
       readonly version: string;
       readonly settings?: readonly string[];
       readonly by?: string;
+      /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
+      readonly ignoreWindows?: true;
     }
   | {
       readonly type: 'steps.planned';

@@ -24,7 +24,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   window: {
     means: 'No maintenance window (`windows`) is open, or the node would not finish before the window closes.',
-    fix: 'Wait for the next window, or change `windows`.',
+    fix: 'Wait for the next window, or change `windows`. For an urgent update, `proxroll run --now` ignores the windows for one run.',
   },
   quorum: {
     means: 'The cluster has no quorum, or would lose it while a node reboots.',

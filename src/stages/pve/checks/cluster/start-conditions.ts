@@ -1,23 +1,13 @@
 /** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
-import { getConfiguredWindowStatus } from '../../../../engine/safety/time-left.ts';
+import { listClosedWindowFindings } from '../../../../engine/safety/time-left.ts';
 import { buildReadFailureFinding, type PreflightCheck } from '../check-context.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
 import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
 import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 
 /** Blocks a run outside the maintenance windows. */
-export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
-  const window = getConfiguredWindowStatus(config, cluster.takenAtMs);
-  if (window.kind !== 'closed') return [];
-  return {
-    severity: 'blocker',
-    subject: 'cluster',
-    what: 'no maintenance window is open',
-    seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-    next: 'wait for the next maintenance window, or change the windows setting in the configuration',
-  };
-};
+export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
 
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
