@@ -4,6 +4,7 @@
  */
 import { installKeyPairScript } from '../src/stages/certificates/clients/key-files.ts';
 import { scheduleReboot } from '../src/clients/linux/systemd.ts';
+import { controlCephUnits } from '../src/stages/pve/clients/ceph/units.ts';
 import type { Config } from '../src/config/schema.ts';
 import type { StepCrashRecoveryData } from '../src/model/run/event.ts';
 import type { Step } from '../src/model/plan/step.ts';
@@ -34,6 +35,9 @@ guests:
 config:
   certificates:
     web: { names: [web.home.arpa], ca: 201, files: { on: 203, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] } }`;
+
+const cephNodes = 'nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } }\n';
+const outdatedOsdsScenario = `world: three-nodes\ndue: []\n${cephNodes}ceph: { outdated: [osd.2, osd.3, osd.4, osd.5] }\n`;
 
 const threeNodeScenario = 'world: three-nodes\ndue: [pve2]\n';
 
@@ -541,6 +545,45 @@ do:
           ? inner.run(host, { ...command, argv: command.argv.map((word) => word.replace('/maintenance', '/none')) as unknown as Argv })
           : inner.run(host, command),
       ),
+  },
+  {
+    invariant: 25,
+    bug: 'a resumed run restarts Ceph daemons without checking their processes',
+    scenario: `${outdatedOsdsScenario}do: [{ when: osd.3 is restarted, kill: agent, restart-after: 60s }]`,
+    handlers: (real) => ({
+      'restart-ceph': {
+        ...real['restart-ceph'],
+        run: ({ node, daemons }, _remembered, context) => controlCephUnits(getHostShell(context, node), 'restart', daemons),
+      },
+    }),
+  },
+  {
+    invariant: 26,
+    bug: 'Ceph daemons are believed to have restarted',
+    scenario: outdatedOsdsScenario,
+    handlers: (real) => ({
+      'restart-ceph': { ...real['restart-ceph'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
+    }),
+  },
+  {
+    invariant: 27,
+    bug: 'OSDs are restarted without asking Ceph',
+    scenario: `world: three-nodes\ndue: []\n${cephNodes}ceph: { outdated: [osd.2, osd.3] }
+do: [{ when: pve/pve2/restart-osds started, node: pve3, does: down }]`,
+    handlers: (real) => ({
+      'restart-ceph': {
+        ...real['restart-ceph'],
+        dependencies: (_step, _remembered, context) => context.runtime.ports.clock.sleep(30_000, context.stop).then(() => []),
+      },
+    }),
+  },
+  {
+    invariant: 28,
+    bug: 'OSDs stay stopped after their node has refused to reboot',
+    scenario: `${threeNodeScenario}${cephNodes}do: [{ when: start, node: pve2, does: blocks-its-reboot }]`,
+    handlers: (real) => ({
+      'start-osds': { ...real['start-osds'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
+    }),
   },
 ];
 

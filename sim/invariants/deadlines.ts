@@ -17,12 +17,12 @@ export function checkDeadlinesMet(history: RunHistory): string | undefined {
   return findOverlongStep(history) ?? findLateStart(history);
 }
 
-/** Returns the extra time that a rejoin may take for the guests' startup delays and for Ceph's recovery. */
-function getStartupDelaysMs({ guests, spec }: RunHistory['world'], rejoins: number): number {
+/** Returns the extra time that a step may wait for the guests' startup delays and for Ceph's recovery. */
+function getStartupDelaysMs({ guests, spec, ceph, beganMs }: RunHistory['world'], rejoins: number): number {
   const delays = guests.all.map((guest) => Number(/(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1] ?? 0));
   // Ceph's recovery starts again with each host that returns.
   const healingMs = (spec.ceph?.healingMs ?? defaultCephRecoveryMs) * (1 + rejoins);
-  return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs);
+  return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + ceph.rebalancesUntilMs - beganMs);
 }
 
 function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, world }: RunHistory): string | undefined {
@@ -37,7 +37,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
     const allowedMs =
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +
-      (planned.kind === 'rejoin' ? getStartupDelaysMs(world, rejoins) : 0);
+      (['rejoin', 'restart-ceph', 'start-osds'].includes(planned.kind) ? getStartupDelaysMs(world, rejoins) : 0);
     return atMs - sinceMs > allowedMs
       ? `${step} took ${formatDuration(atMs - sinceMs)}, but the limit is ${formatDuration(allowedMs)}`
       : undefined;

@@ -4,6 +4,7 @@
  */
 import { checkAdmittedBeforeChanges } from './admission.ts';
 import { checkRestartedGuestsRespond } from './restarted-guests.ts';
+import { checkCephDaemonsRestartedOnce, checkCephDaemonsStoppedSafely, checkNoOsdLeftStopped, checkOutdatedCephReported } from './ceph.ts';
 import { checkDeadlinesMet } from './deadlines.ts';
 import { checkCertificatesIntact } from './certificates.ts';
 import { checkGuestDowntime } from './downtime.ts';
@@ -62,6 +63,10 @@ export const invariants: readonly Invariant[] = [
   { number: 22, name: 'no rollback discards more than 30 minutes of data', findViolation: checkNoStaleRollback },
   { number: 23, name: 'no running guest loses its storage', findViolation: checkStorageStaysAvailable },
   { number: 24, name: 'everything that a successful run restarted responds again', findViolation: checkRestartedGuestsRespond },
+  { number: 25, name: 'no Ceph daemon is restarted twice', findViolation: checkCephDaemonsRestartedOnce },
+  { number: 26, name: 'Ceph daemons on old code are reported', findViolation: checkOutdatedCephReported },
+  { number: 27, name: 'Ceph daemons stop only when Ceph can spare them', findViolation: checkCephDaemonsStoppedSafely },
+  { number: 28, name: 'no OSD is left stopped', findViolation: checkNoOsdLeftStopped },
 ];
 
 /** Returns one line for each invariant that was broken. */

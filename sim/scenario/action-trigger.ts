@@ -79,6 +79,11 @@ const phrases: readonly PhraseParser[] = [
     /^(?<node>\S+) says that (?<peer>\S+) is not back$/,
     (node, of) => (event) => event.type === 'guard.spoke' && event.node === node && event.awaited === of,
   ],
+  [
+    'osd.2 is stopped',
+    /^((?:mon|mgr|osd|mds)\.\S+) is (stopped|started|restarted|failed over)$/,
+    (daemon, change) => (event) => event.type === 'ceph.daemon' && event.daemon === daemon && event.change === change,
+  ],
   ['crs becomes ha=static', /^crs becomes (\S+)$/, (crs) => (event) => event.type === 'crs' && event.crs === crs],
   [
     'noout is set on pve2',
@@ -89,7 +94,7 @@ const phrases: readonly PhraseParser[] = [
 
 /** Steps that apply to all nodes use `cluster` as their node name. */
 const nodeStepPattern = new RegExp(
-  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(propertiesByStepKind).join('|')}) (?:started|retried|done)$`,
+  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(propertiesByStepKind).join('|')}|restart-osds|restart-(?:mon|mgr|mds)\\.\\S+) (?:started|retried|done)$`,
 );
 /** This matches steps of guests and other machines, whose names may contain spaces. */
 const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;

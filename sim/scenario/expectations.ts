@@ -46,6 +46,8 @@ function getNodeStates(world: World, node: SimNode): Record<string, StateValue> 
     'default-kernel': node.nextKernel,
     'boots-once': node.onceEntry ?? 'nothing',
     whole: node.apt.audit === '',
+    'outdated-ceph-daemons': world.ceph.daemons.on(node.name).filter(({ isOutdated, pid }) => isOutdated && pid !== 0).length,
+    'stopped-ceph-daemons': world.ceph.daemons.on(node.name).filter(({ state }) => state !== 'active').length,
   };
 }
 

@@ -49,6 +49,8 @@ export type ScenarioExpectations = z.infer<typeof expectationsSchema>;
 
 const nodeStateSchema = z.strictObject({
   'packages-pending': z.number().int().optional(),
+  'outdated-ceph-daemons': z.number().int().min(0).optional(),
+  'stopped-ceph-daemons': z.number().int().min(0).optional(),
   reboots: z.number().int().optional(),
   maintenance: z.boolean().optional(),
   up: z.boolean().optional(),

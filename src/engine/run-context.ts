@@ -45,7 +45,14 @@ export interface RunContext {
 const maxPrefetchAgeMs = 5000;
 
 /** These events only record something that has already happened, so they do not invalidate a prefetched cluster state. */
-const confirmingEvents: readonly RunEvent['type'][] = ['guests.probed', 'guest.arrived', 'loan.returned', 'step.done', 'node.done'];
+const confirmingEvents: readonly RunEvent['type'][] = [
+  'guests.probed',
+  'guest.arrived',
+  'loan.returned',
+  'step.done',
+  'node.done',
+  'ceph.done',
+];
 
 export type RunEventListener = (entry: JournalEntry, state: RunState) => void;
 

@@ -1,5 +1,6 @@
 /** The disruption gate decides whether a machine may go down now, given what depends on it. The caller supplies the dependencies. */
 import { formatShortList, pluralize } from '../model/text/format.ts';
+import type { CephStopSafety } from '../model/cluster/ceph.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
 /** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
@@ -10,6 +11,8 @@ export type MachineDependency =
   | { readonly kind: 'quorum'; readonly remainingVotes: number; readonly requiredVotes?: number }
   /** The machine is a DNS server. `peers` are the other name servers of the node that runs proxroll. */
   | { readonly kind: 'dns'; readonly peers: readonly { readonly address: string; readonly answers: boolean }[] }
+  /** Ceph daemons are about to stop. `daemons` names them, and `safety` is the answer of Ceph's `ok-to-stop` command. */
+  | { readonly kind: 'ceph'; readonly daemons: string; readonly safety: CephStopSafety }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
@@ -65,6 +68,13 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (peers.length === 0 || peers.some(({ answers }) => answers)) return [];
       const why = `it is a DNS server, and no other name server answers (${peers.map(({ address }) => address).join(', ')})`;
       return [{ why, fix: 'bring another DNS server back online', transient: true }];
+    }
+    case 'ceph': {
+      const { daemons, safety } = dependency;
+      if (safety.safe) return [];
+      return [
+        { why: `Ceph cannot spare ${daemons}: ${safety.why}`, fix: 'check ceph -s, and wait until Ceph has recovered', transient: true },
+      ];
     }
     case 'backup-server': {
       if (dependency.runningTasks === 0) return [];

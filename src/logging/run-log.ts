@@ -5,7 +5,8 @@
 import type { GuestHealthBaseline } from '../model/run/health.ts';
 import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/guests/final-guest-state.ts';
 import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
-import { getStepKindWithoutStage, type Step } from '../model/plan/step.ts';
+import { formatCephDaemon } from '../model/cluster/ceph.ts';
+import { getStepKindWithoutStage, listPlannedCephRestarts, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
@@ -117,9 +118,13 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return warning(
         `${event.title}: ${describeFailedOperation(findLastGuestOperation(state, event.vmid))} on ${event.on} (${event.detail})`,
       );
+    case 'ceph.done': {
+      const text = `${event.node}: restarted ${pluralize(event.restarted, 'Ceph daemon')}${formatRemainingMachineWork(event.left)}`;
+      return event.left.length === 0 ? info(text) : warning(text);
+    }
     case 'node.done': {
       const away = state.loans.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
-      const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}`;
+      const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
     case 'warned':
@@ -130,7 +135,9 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'run.finished': {
       const patched =
         event.patched.length === 0
-          ? 'nothing was patched'
+          ? state.nodesDone.some(({ hasOutdatedCeph }) => hasOutdatedCeph === true)
+            ? 'no node is fully patched'
+            : 'nothing was patched'
           : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
       const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
@@ -163,6 +170,7 @@ function describeWave(
   { wave, steps, failed }: Extract<RunEvent, { type: 'steps.planned' }>,
   formatKind: (kind: string) => string,
 ): RunLogLine {
+  if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${formatWaveName(wave)}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
   return info(`${formatWaveName(wave)}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
 }

@@ -53,14 +53,14 @@ export function addClusterStateToMetricsHistory(
 export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   const nodes = { ...before.nodes };
   const machines = { ...before.machines };
-  for (const { node, stage, atMs, packages, rebooted, left, failed = false } of state.nodesDone) {
+  for (const { node, stage, atMs, packages, rebooted, left, failed = false, hasOutdatedCeph } of state.nodesDone) {
     if (stage !== undefined) {
       const { atMs: lastAtMs = 0, patchedAtMs } = machines[node] ?? {};
       if (atMs > lastAtMs) machines[node] = { stage, atMs, failed, ...omitUndefined({ patchedAtMs: failed ? patchedAtMs : atMs }) };
       continue;
     }
     const { publishedAtMs, ...known } = nodes[node] ?? {};
-    if ((packages === 0 && !rebooted) || atMs < (known.patchedAtMs ?? 0)) continue;
+    if ((packages === 0 && !rebooted) || hasOutdatedCeph === true || atMs < (known.patchedAtMs ?? 0)) continue;
     // A security fix does not count as applied while it still needs a reboot.
     const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
     nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };

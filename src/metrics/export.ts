@@ -51,6 +51,7 @@ const updatingEvents: readonly RunEvent['type'][] = [
   'run.resumed',
   'plan.made',
   'node.done',
+  'ceph.done',
   'run.paused',
   'run.finished',
   'run.abandoned',

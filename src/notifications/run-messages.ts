@@ -8,6 +8,8 @@ import { describeTemporaryChange } from '../model/run/temporary-change.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
 import { describePauseWaitCondition, getPauseCodeProperties } from '../model/run/pause.ts';
+import { formatCephDaemons } from '../model/cluster/ceph.ts';
+import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { isEmptyPlan, isSkippedAsUpToDate } from '../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../model/time/active-duration.ts';
 import { isMachineStep, getStepKindWithoutStage } from '../model/plan/step.ts';
@@ -127,6 +129,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'guest.arrived':
     case 'guest.stays':
     case 'node.done':
+    case 'ceph.done':
     case 'warned':
       return undefined;
     default:
@@ -240,7 +243,8 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
 
 function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
   const { tracks = [], machines = [], left = [] } = state.plan ?? {};
-  const nodes = tracks.map(({ node, set, rebootReasons, note }): NameValuePair => {
+  const nodes = tracks.map(({ node, steps, set, rebootReasons, note }): NameValuePair => {
+    const cephDaemons = listPlannedCephRestarts(steps);
     const security = countSecurityUpdates(set);
     const packages = `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
     return [
@@ -248,6 +252,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
       [
         packages,
         rebootReasons.length === 0 ? 'no reboot expected' : `reboot: ${rebootReasons.join('; ')}`,
+        ...(cephDaemons.length === 0 ? [] : [`Ceph restarts: ${formatCephDaemons(cephDaemons)}`]),
         ...(note === undefined ? [] : [note]),
       ].join('; '),
     ];

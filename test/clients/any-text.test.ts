@@ -96,6 +96,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   changelogQuery: () => ['vim', '2', '1'],
   exporterMetricsQuery: () => ['node', '10.0.0.1', 9100],
   osdOkToStopQuery: () => [[1]],
+  cephUnitStatesQuery: () => [[{ type: 'osd', id: '1', host: 'pve1' }]],
   daemonOkToStopQuery: () => ['mon', ['pve1']],
   migrationPreconditionsQuery: () => ['pve1', 'qemu', 101],
   decodeCsrQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],

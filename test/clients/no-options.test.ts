@@ -5,6 +5,7 @@ import * as apt from '../../src/clients/apt/apt-get.ts';
 import { setGuestAgentOption } from '../../src/stages/os-patching/clients/guest-agent.ts';
 import * as arrays from '../../src/stages/machines/clients/disks.ts';
 import type { HostShell } from '../../src/clients/core/command.ts';
+import { failOverCephDaemon } from '../../src/stages/pve/clients/ceph/daemons.ts';
 import { daemonOkToStopQuery } from '../../src/stages/pve/clients/ceph/ok-to-stop.ts';
 import * as ceph from '../../src/stages/pve/clients/ceph/osd-map.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
@@ -67,6 +68,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   btrfsMissingBytesQuery: [arrays.btrfsMissingBytesQuery],
   btrfsScrubRunningQuery: [arrays.btrfsScrubRunningQuery],
   setCephNoout: [(word) => ceph.setCephNoout(at, [word], 'set')],
+  failOverCephDaemon: [(word) => failOverCephDaemon(at, 'mds', word)],
   daemonOkToStopQuery: [(word) => daemonOkToStopQuery('mon', [word])],
   // These only add arguments that their callers have checked.
   cephJsonCommand: [],
@@ -144,6 +146,9 @@ const wordless = new Set([
   ...[
     'osdOkToStopQuery',
     'readCephFacts',
+    // A Ceph daemon's id follows a fixed prefix in its unit name.
+    'cephUnitStatesQuery',
+    'controlCephUnits',
     'writeClusterLockHolderFile',
     'writeHoldFile',
     'removeHoldFile',

@@ -47,6 +47,14 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [{ type: 'steps.planned', wave: 'after:pve2', steps: [step('pve2', 'rejoin')] }, 'info', 'pve2, after its upgrade: rejoin'],
     [{ type: 'steps.planned', wave: 'balancer-off', steps: [] }, 'info', 'balancer-off: nothing to do'],
   ],
+  'ceph.done': [
+    [{ type: 'ceph.done', node: 'pve2', restarted: 1, left: [] }, 'info', 'pve2: restarted 1 Ceph daemon'],
+    [
+      { type: 'ceph.done', node: 'pve2', restarted: 2, left: ['mds.pve2 is old'] },
+      'warning',
+      'pve2: restarted 2 Ceph daemons; remaining: mds.pve2 is old',
+    ],
+  ],
   'guests.probed': [
     [
       {

@@ -141,6 +141,7 @@ test('every alert fires exactly when it should', { skip: missing('promtool') }, 
 const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   'ha-maintenance': true,
   noout: true,
+  'osds-stopped': true,
   proxlb: true,
   rebalance: true,
   'kernel-trial': true,

@@ -12,6 +12,8 @@ import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temp
 import type { Step, StepId } from '../../model/plan/step.ts';
 import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, StepStateBase } from './run-state.ts';
 
+const outdatedCephNote = 'its Ceph daemons still run old code';
+
 /**
  * Computes a run's state from its entries, or returns `undefined` if there are none.
  *
@@ -154,8 +156,25 @@ function reduceEvent(
       return {};
     case 'node.done': {
       const { type, ...done } = event;
-      state.nodesDone.push({ ...done, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
+      // The note stays until `ceph.done` replaces it, so that a run that ends before then does not hide the remaining work.
+      const left = done.hasOutdatedCeph === true ? [...done.left, outdatedCephNote] : done.left;
+      state.nodesDone.push({ ...done, left, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
       removeUnfinishedSteps(steps, event.node);
+      return {};
+    }
+    case 'ceph.done': {
+      const index = state.nodesDone.findIndex(({ node }) => node === event.node);
+      const turn = state.nodesDone[index];
+      if (turn === undefined) throw new Error(`the journal names Ceph restarts on ${event.node}, whose turn has not ended`);
+      const { hasOutdatedCeph, ...rest } = turn;
+      const left = [...turn.left.filter((note) => note !== outdatedCephNote), ...event.left];
+      state.nodesDone[index] = {
+        ...rest,
+        left,
+        atMs: at,
+        restartedCephDaemons: event.restarted,
+        ...(event.left.length === 0 ? {} : { hasOutdatedCeph: true }),
+      };
       return {};
     }
     case 'warned': {

@@ -101,6 +101,8 @@ export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEve
 }
 
 export interface MachinePatchOutcome extends RunEventPayload<'node.done'> {
+  /** The number of Ceph daemons that were restarted. It is missing until the run has dealt with the node's outdated daemons. */
+  readonly restartedCephDaemons?: number;
   readonly atMs: number;
 }
 

@@ -156,15 +156,16 @@ export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine)
   return 'subject' in result ? [] : result;
 }
 
-function wasWorkedOn({ packages, rebooted, stage, failed }: MachinePatchOutcome): boolean {
-  return packages > 0 || rebooted || (stage !== undefined && failed !== true);
+function wasPatched({ packages, rebooted, stage, failed, hasOutdatedCeph, restartedCephDaemons = 0 }: MachinePatchOutcome): boolean {
+  if (hasOutdatedCeph === true) return false;
+  return packages > 0 || restartedCephDaemons > 0 || rebooted || (stage !== undefined && failed !== true);
 }
 
 export async function buildRunFinishedEvent(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
   const { after, unhealthy } = await checkFinalHealth(context);
   const { loans, nodesDone, plan } = context.state();
   return {
-    patched: nodesDone.filter(wasWorkedOn).map((done) => done.node),
+    patched: nodesDone.filter(wasPatched).map((done) => done.node),
     left: [
       ...loans.map(formatUnrevertedChange),
       ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),

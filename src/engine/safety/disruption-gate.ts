@@ -14,7 +14,7 @@ import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { wrapQueryErrorAsStepNotStarted } from '../steps/transient-errors.ts';
 import { retractRunWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 
-const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'shut-guests', 'roll-back']);
+const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'restart-ceph', 'shut-down', 'shut-guests', 'roll-back']);
 
 /** How long to wait until nothing depends on the machine. Ten minutes are enough for another node to reboot or a DNS server to restart. */
 const timeoutMs = 10 * 60_000;
@@ -52,7 +52,7 @@ export async function waitUntilMachineMayGoDown(
     if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createUnsafeRebootPause(step, verdict);
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (warning === undefined && waitedMs >= warnAfterMs) {
-      const what = `the run will wait up to ${formatDuration(timeoutMs)} before taking this machine offline: ${verdict.why}`;
+      const what = `the run will wait up to ${formatDuration(timeoutMs)} before ${step.kind === 'restart-ceph' ? 'the restart' : 'taking this machine offline'}: ${verdict.why}`;
       warning = { type: 'warned', subject: step.node, what, next: verdict.fix };
       await context.record(warning);
     }
@@ -61,11 +61,11 @@ export async function waitUntilMachineMayGoDown(
 }
 
 export function createUnsafeRebootPause(
-  { node }: Pick<Step, 'node'>,
+  { node, kind }: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>,
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {
   return new PauseError('reboot.unsafe', {
-    what: `${node} cannot be taken offline safely`,
+    what: kind === 'restart-ceph' ? `the Ceph daemons of ${node} cannot be restarted safely` : `${node} cannot be taken offline safely`,
     seen: why,
     next: (retry) => `${fix}; then: ${retry}`,
   });

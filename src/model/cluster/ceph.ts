@@ -1,4 +1,5 @@
 /** Facts about the Ceph cluster that Proxmox VE manages, and helpers that select from them. */
+import { formatShortList } from '../text/format.ts';
 import type { NodeFacts } from './node.ts';
 
 export type CephFacts = { readonly kind: 'absent' } | PresentCephFacts;
@@ -86,6 +87,10 @@ export function formatCephDaemon({ type, id }: Pick<CephDaemon, 'type' | 'id'>):
   return `${type}.${id}`;
 }
 
+export function formatCephDaemons(daemons: readonly Pick<CephDaemon, 'type' | 'id'>[]): string {
+  return formatShortList(daemons.map(formatCephDaemon));
+}
+
 /** Lists the daemons that Ceph counts as running: monitors in quorum, OSDs that are up, and all listed managers and metadata servers. */
 export function listRunningCephDaemons({ daemons = [], monitors, osdStates = [] }: PresentCephFacts): readonly CephDaemon[] {
   const upOsds = new Set(osdStates.flatMap(({ id, isUp }) => (isUp ? [String(id)] : [])));
@@ -98,9 +103,15 @@ export function hasNooutOnNode({ nooutHosts, osdsByHost, groupFlags = {} }: Pres
   return nooutHosts.includes(node) || (osds.length > 0 && osds.every((id) => groupFlags[`osd.${id}`]?.includes('noout') === true));
 }
 
+/** Lists the node's daemons that are meant to run, which excludes OSDs that are both down and out. */
+export function listCephDaemonsInService({ daemons = [], osdStates = [] }: PresentCephFacts, node: string): readonly CephDaemon[] {
+  const retired = new Set(osdStates.flatMap(({ id, isUp, isIn }) => (isUp || isIn ? [] : [String(id)])));
+  return daemons.filter(({ type, id, host }) => host === node && !(type === 'osd' && retired.has(id)));
+}
+
 /**
- * Lists the node's running daemons of each type for which a process runs a binary that an upgrade has replaced. Ceph's own version report
- * is not used, because a rebuilt package keeps its version. If the processes could not be read, all running daemons count as outdated.
+ * Lists the node's daemons of each type for which a process runs a binary that an upgrade has replaced. Ceph's own version report is not
+ * used, because a rebuilt package keeps its version. If the processes could not be read, all daemons count as outdated.
  */
 export function listOutdatedCephDaemons(ceph: PresentCephFacts, { name, host }: Pick<NodeFacts, 'name' | 'host'>): readonly CephDaemon[] {
   const processes = host.answered ? host.facts.staleProcesses : undefined;
@@ -108,5 +119,10 @@ export function listOutdatedCephDaemons(ceph: PresentCephFacts, { name, host }: 
   // dpkg may have renamed the old file before it removed it.
   const isOutdated = (type: CephDaemonType) =>
     !processes.known || processes.value.some(({ program }) => program.replace(/\.dpkg-\w+$/, '').endsWith(`/ceph-${type}`));
-  return listRunningCephDaemons(ceph).filter((daemon) => daemon.host === name && isOutdated(daemon.type));
+  return listCephDaemonsInService(ceph, name).filter(({ type }) => isOutdated(type));
+}
+
+/** Returns whether the metadata server serves a file system or is taking one over, as opposed to standing by. */
+export function isServingCephFs({ fileSystems }: CephFsFacts, mds: string): boolean {
+  return fileSystems.some(({ servers }) => servers.some(({ name, state }) => name === mds && state !== 'standby-replay'));
 }

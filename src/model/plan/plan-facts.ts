@@ -4,6 +4,7 @@
  * change constantly. Explanatory text is left out too, so that rewording it does not invalidate an approval.
  */
 import { createHash } from 'node:crypto';
+import { formatCephDaemon } from '../cluster/ceph.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import { formatBytes } from '../text/format.ts';
@@ -15,6 +16,7 @@ import {
   type MachineStep,
   type NetworkDeviceRef,
   type RebootStep,
+  listPlannedCephRestarts,
 } from './step.ts';
 
 interface PlanFact {
@@ -53,6 +55,9 @@ function listNodeFacts({ steps, set, rebootReasons, drained, guests }: NodePlan)
     ...listPackageFacts(set),
     ...(rebootReasons.length === 0 ? [] : [reboots]),
     ...steps.flatMap((step) => (step.kind === 'reboot' ? listRebootFacts(step) : [])),
+    ...listPlannedCephRestarts(steps)
+      .map(formatCephDaemon)
+      .map((name) => ({ data: ['ceph-restart', name], what: `restarts the Ceph daemon ${name}` })),
     { data: ['drained', drained], what: drained ? 'is drained before the upgrade' : 'is upgraded without being drained' },
     ...guests.map(({ title, way, memoryBytes }) => ({
       data: ['guest', title, way, memoryBytes],

@@ -8,6 +8,7 @@ const activitiesWithReason: Readonly<Record<string, string>> = {
   drain: 'evacuating its guests',
   'stop-guests': 'shutting down its remaining guests',
   protect: 'setting Ceph noout',
+  'start-osds': 'starting its Ceph OSDs',
   upgrade: 'installing updates',
   'apk-upgrade': 'installing updates',
   'dnf-upgrade': 'installing updates',
@@ -39,6 +40,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   rejoin: 'waiting for it to rejoin the cluster',
   'keep-kernel': 'making the new kernel the default',
   'protect-off': 'unsetting Ceph noout',
+  'restart-osds': 'restarting its Ceph OSDs',
   'maintenance-off': 'leaving HA maintenance mode',
   return: 'moving its guests back',
   'balancer-on': 'starting the load balancer',
@@ -66,7 +68,8 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
 export function describeStep(id: string): { readonly machine: string; readonly activity: string; readonly needsReason: boolean } {
   const segments = id.split('/');
   const kind = getStepKindWithoutStage(segments.at(-1) ?? '');
-  const selfExplanatory = selfExplanatoryActivities[kind];
+  const daemon = /^restart-((?:mon|mgr|mds)\..+)$/.exec(kind)?.[1];
+  const selfExplanatory = daemon === undefined ? selfExplanatoryActivities[kind] : `restarting the Ceph daemon ${daemon}`;
   return {
     machine: segments.slice(1, -1).join('/'),
     activity: selfExplanatory ?? activitiesWithReason[kind] ?? `running step ${kind}`,

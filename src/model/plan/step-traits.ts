@@ -100,6 +100,24 @@ export const propertiesByStepKind: Readonly<Record<NodeStepKind, StepKindPropert
   },
   'keep-kernel': { ...settingStepTraits, awaited: 'the new kernel to be the default', usuallyS: 15, work: 'reboots', restoresNode: true },
   'protect-off': { ...settingStepTraits, awaited: 'noout to be removed', usuallyS: 5, restoresNode: true },
+  'restart-ceph': {
+    deadlineKeys: ['rejoin'],
+    attempts: 'other',
+    mustStayReachable: true,
+    awaited: 'its Ceph daemons to restart and Ceph to recover',
+    usuallyS: 30,
+    work: 'waiting for healthy nodes',
+  },
+  // The step may have to wait for a reboot that was already under way.
+  'start-osds': {
+    deadlineKeys: ['reboot'],
+    attempts: 'other',
+    silent: true,
+    awaited: 'its Ceph OSDs to start',
+    usuallyS: 30,
+    work: 'waiting for healthy nodes',
+    restoresNode: true,
+  },
   'maintenance-off': { ...settingStepTraits, awaited: 'HA maintenance to end', usuallyS: 30, restoresNode: true },
   return: {
     deadlineKeys: ['drain', 'guest'],

@@ -4,6 +4,7 @@
  */
 import type { ExporterName } from '../packages/exporter.ts';
 import type { GuestKind, GuestIdentity } from '../guests/guest.ts';
+import type { CephDaemon } from '../cluster/ceph.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 
@@ -70,6 +71,15 @@ export interface WaitForNodeRecoveryStep extends StepWithKind<'rejoin'> {
   readonly before: NodeHealthBaseline;
 }
 export type UnsetNooutStep = StepWithKind<'protect-off'>;
+/** Restarts Ceph daemons that run old code: one monitor, manager or metadata server, or all OSDs of the node. */
+export interface RestartCephStep extends StepWithKind<'restart-ceph'> {
+  readonly daemons: readonly [CephDaemon, ...CephDaemon[]];
+}
+/** Starts the OSDs that were stopped for a reboot that did not happen. */
+export interface StartOsdsStep extends StepWithKind<'start-osds'> {
+  /** If true, the step also waits until all placement groups are clean, because the reboot will be tried again. */
+  readonly awaitsRecovery?: true;
+}
 export type DisableHaMaintenanceStep = StepWithKind<'maintenance-off'>;
 /** Migrates guests back to the node and starts the guests that were stopped. */
 export interface MoveGuestsBackStep extends StepWithKind<'return'> {
@@ -158,6 +168,8 @@ export type NodeStep =
   | WaitForNodeRecoveryStep
   | MakeKernelDefaultStep
   | UnsetNooutStep
+  | RestartCephStep
+  | StartOsdsStep
   | DisableHaMaintenanceStep
   | MoveGuestsBackStep
   | ArmRebootAlertStep
@@ -188,6 +200,8 @@ export interface NodeHealthBaseline {
   readonly clockSynchronised?: boolean;
   /** The VMIDs of the running guests that start on boot, except those under HA. */
   readonly onBoot?: readonly number[];
+  /** The Ceph daemons that were running on the node. */
+  readonly cephDaemons?: readonly CephDaemon[];
 }
 
 export function buildNodeStepId(node: string, kind: NodeStepKind): StepId {
@@ -201,6 +215,10 @@ export function listFastRebootRejectionReasons({ insteadOf = [] }: Pick<RebootSt
 /** Returns the fast reboot method of a reboot step. Returns `undefined` for a normal reboot and for all other steps. */
 export function getFastRebootMethod(step: Step): FastRebootMethod | undefined {
   return step.kind === 'reboot' ? step.by : undefined;
+}
+
+export function listPlannedCephRestarts(steps: readonly Step[]): readonly CephDaemon[] {
+  return steps.flatMap((step) => (step.kind === 'restart-ceph' ? step.daemons : []));
 }
 
 export function isMachineStep(step: Step): step is MachineStep {

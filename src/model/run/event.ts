@@ -64,6 +64,8 @@ export type RunEvent =
       readonly before?: NodeHealthBaseline;
       /** The reason why the node is not rebooted although it needs a reboot. */
       readonly left?: string;
+      /** True if the node does not reboot, and its Ceph daemons run old code. */
+      readonly hasOutdatedCeph?: true;
       readonly failed?: MachinePatchFailure;
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
@@ -131,7 +133,11 @@ export type RunEvent =
       readonly failed?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
+      /** True if the node's Ceph daemons run old code. They are restarted after the last node, and `ceph.done` has the result. */
+      readonly hasOutdatedCeph?: true;
     }
+  /** `restarted` counts the node's Ceph daemons that were restarted. `left` describes those that still run old code, with the reasons. */
+  | { readonly type: 'ceph.done'; readonly node: string; readonly restarted: number; readonly left: readonly string[] }
   | {
       readonly type: 'warned';
       readonly subject: string;
@@ -209,7 +215,7 @@ export type StepGroupId =
  * Identifies a group of steps that belongs to the whole run and not to one machine. `refresh-machines` updates the package lists of
  * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends.
  */
-export type RunWideStepGroupId = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'put-back';
+export type RunWideStepGroupId = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'restart-ceph' | 'put-back';
 
 /**
  * An operation on a guest. `disk-migration` is a live migration that also copies local disks or switches to their replica. `halt` shuts a

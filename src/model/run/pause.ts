@@ -25,6 +25,7 @@ const traitsByPauseCode = {
   'guest.lost': {},
   'guest.unresponsive': {},
   'protect.failed': {},
+  'ceph.restart': {},
   'upgrade.failed': {},
   'upgrade.deadline': {},
   'upgrade.incomplete': {},

@@ -23,6 +23,8 @@ export type TemporaryChange =
   | NodeChangeBase<'ha-maintenance' | 'proxlb'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
   | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
+  /** The node's OSDs are stopped for its reboot, after which they start by themselves. `bootId` identifies the boot in which they stopped. */
+  | (NodeChangeBase<'osds-stopped'> & { readonly osds: readonly number[]; readonly bootId: string })
   /** The HA manager's balancer is disabled. `crs` is the original value in datacenter.cfg, and `during` is the temporary one. */
   | (NodeChangeBase<'rebalance'> & { readonly crs: string; readonly during: string })
   /**
@@ -106,6 +108,11 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     name: ({ node }) => `${node} noout`,
     text: ({ node }) => `Ceph noout is set for ${node}`,
     byHand: (change) => `ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`,
+  },
+  'osds-stopped': {
+    name: ({ node }) => `OSDs stopped on ${node}`,
+    text: ({ node }) => `the Ceph OSDs of ${node} are stopped for its reboot`,
+    byHand: ({ node, osds }) => `on ${node}: systemctl start ${osds.map((id) => `ceph-osd@${id}`).join(' ')}`,
   },
   proxlb: {
     name: ({ node }) => `${node} ProxLB`,

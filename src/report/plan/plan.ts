@@ -14,7 +14,13 @@ import {
   type MigrationPlanSummary,
   type NodePlan,
 } from '../../model/plan/plan.ts';
-import { listFastRebootRejectionReasons, fastRebootLabels, getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { formatCephDaemons } from '../../model/cluster/ceph.ts';
+import {
+  listFastRebootRejectionReasons,
+  listPlannedCephRestarts,
+  fastRebootLabels,
+  getStepKindWithoutStage,
+} from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
@@ -115,11 +121,13 @@ function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number
 
 function listNodeFacts(nodePlan: NodePlan, previous: NodePlan | undefined, stats: StepDurationStats): readonly string[] {
   const reasons = nodePlan.rebootReasons.join('; ');
+  const cephDaemons = listPlannedCephRestarts(nodePlan.steps);
   return [
     describePackages(nodePlan),
     ...describeGuests(nodePlan, describeMigrationTargets(nodePlan)),
     ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'same reason as above' : reasons}`]),
     ...describeRebootMethod(nodePlan, stats),
+    ...(cephDaemons.length === 0 ? [] : [`Ceph restarts after the last node: ${formatCephDaemons(cephDaemons)}`]),
     ...(nodePlan.note === undefined ? [] : [nodePlan.note]),
   ];
 }
@@ -190,11 +198,13 @@ export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]):
   const { tracks, machines = [] } = plan;
   const packages = [...tracks, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
   const reboots = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
+  const cephRestarts = listPlannedCephRestarts(tracks.flatMap(({ steps }) => steps)).length;
   const ms = estimateRunDurationMs(plan, earlierRuns);
   return [
     ...formatMachineCountsByKind([...tracks, ...machines]),
     ...(packages === 0 ? [] : [pluralize(packages, 'package')]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
+    ...(cephRestarts === 0 ? [] : [pluralize(cephRestarts, 'Ceph daemon restart')]),
     ms === undefined ? 'no estimate yet' : `about ${formatRoundedMinutes(ms)}`,
   ].join(', ');
 }

@@ -47,13 +47,14 @@ export function buildMachineStatusRows(state: RunState): readonly MachineStatusR
 }
 
 function buildRow(state: RunState, node: string): MachineStatusRow {
-  const steps = listTurnSteps(state, node);
+  const steps = [...listTurnSteps(state, node).filter(({ kind }) => kind !== 'restart-ceph'), ...listCephRestartSteps(state, node)];
   const stepStates = steps.flatMap((step) => state.steps.get(step.id) ?? []);
   const inFlight = [...state.steps.values()].find((step): step is InFlight => step.step.node === node && step.status === 'in-flight');
   const began = stepStates.flatMap((step) => step.firstAtMs ?? (step.status === 'waiting' ? [] : [step.startedAtMs]));
   const beganAtMs = began.length === 0 ? undefined : Math.min(...began);
   const next = steps.find((step) => state.steps.get(step.id)?.status !== 'done');
-  const done = state.nodesDone.find((other) => other.node === node);
+  // A node whose turn has ended is worked on again while its Ceph daemons restart.
+  const done = inFlight?.step.kind === 'restart-ceph' ? undefined : state.nodesDone.find((other) => other.node === node);
   const current = inFlight?.step ?? (began.length > 0 ? next : undefined);
   const status = getRowStatus(state, node, done, current);
   const machine = findMachinePlan(state, node);
@@ -98,6 +99,7 @@ function getRowStatus(
   done: MachinePatchOutcome | undefined,
   current: Step | undefined,
 ): MachineStatusRow['status'] {
+  if (done?.hasOutdatedCeph === true && done.restartedCephDaemons === undefined) return isRunOver(state) ? 'left' : 'waiting';
   if (done !== undefined) return wasMachineSkippedOrFailed(done) ? 'left' : 'done';
   if (state.phase === 'paused' && state.paused?.step !== undefined && state.steps.get(state.paused.step)?.step.node === node)
     return 'paused';
@@ -111,9 +113,9 @@ function getRowStatus(
  * be drained.
  */
 export function wasMachineSkippedOrFailed(turn: Omit<MachinePatchOutcome, 'atMs'>): boolean {
-  const { packages, rebooted, failed } = turn;
+  const { packages, rebooted, failed, restartedCephDaemons = 0 } = turn;
   if (failed) return true;
-  return packages === 0 && !rebooted && listRemainingMachineWork(turn).length > 0;
+  return packages + restartedCephDaemons === 0 && !rebooted && listRemainingMachineWork(turn).length > 0;
 }
 
 function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefined {
@@ -135,6 +137,17 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
   // Once the steps up to the upgrade are scheduled, they replace that part of the plan.
   const remaining = waves.length === 0 ? planned : planned.slice(planned.findIndex((step) => step.kind === 'upgrade') + 1);
   return [...scheduled, ...remaining.filter((step) => !ids.has(step.id))];
+}
+
+/** Lists the node's Ceph restarts. Those of the plan stand in for them until they are scheduled, unless the node turned out to need none. */
+function listCephRestartSteps({ plan, steps, nodesDone }: RunState, node: string): readonly Step[] {
+  const isOwnRestart = (step: Step) => step.kind === 'restart-ceph' && step.node === node;
+  const scheduled = [...steps.values()].map(({ step }) => step).filter(isOwnRestart);
+  const done = nodesDone.find((turn) => turn.node === node);
+  const isUndecided = done === undefined || (done.hasOutdatedCeph === true && done.restartedCephDaemons === undefined);
+  return scheduled.length === 0 && isUndecided
+    ? (plan?.tracks.flatMap((nodePlan) => nodePlan.steps.filter(isOwnRestart)) ?? [])
+    : scheduled;
 }
 
 /** Lists the steps that were finished before the machine's rollback began. */

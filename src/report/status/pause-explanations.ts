@@ -61,6 +61,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means: 'Ceph failed to set or unset `noout` for the host, or says that its OSDs cannot be stopped. The node has not rebooted.',
     fix: 'Check `ceph -s` and wait until Ceph has recovered. A pool whose `size` equals its `min_size` cannot tolerate a host going down; see `ceph osd pool ls detail`.',
   },
+  'ceph.restart': {
+    means:
+      'A Ceph daemon did not come back after proxroll restarted it, or Ceph has not recovered since. No other daemon is restarted meanwhile.',
+    fix: 'Check `ceph -s`, and `journalctl -u` with the unit that the message names. When you resume, proxroll starts the daemon if it is not running.',
+  },
   'upgrade.failed': {
     means:
       '`apt-get dist-upgrade` failed on a node. Do not reboot that node or patch any other node until dpkg is repaired. The node stays evacuated and in maintenance mode.',

@@ -26,7 +26,11 @@ export interface MachineResult {
 
 export function getMachineResult(row: MachineStatusRow, state: RunState): MachineResult {
   const { status, done, step } = row;
-  if (done !== undefined) return getFinalMachineResult(done, state);
+  if (done !== undefined) {
+    const result = getFinalMachineResult(done, state);
+    // The node's turn has ended, but its Ceph daemons restart only after the last node.
+    return status === 'waiting' ? { ...result, word: 'waiting' } : result;
+  }
   if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
   const word = isRunOver(state) ? 'stopped' : status === 'working' ? 'working' : 'paused';
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
@@ -51,12 +55,16 @@ export function formatRemainingMachineWork(remaining: readonly string[]): string
 }
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
-function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<MachinePatchOutcome, 'atMs'>, { steps, plan }: RunState): string {
+function describeAppliedChanges(
+  { node, stage, packages, rebooted, restartedCephDaemons = 0 }: Omit<MachinePatchOutcome, 'atMs'>,
+  { steps, plan }: RunState,
+): string {
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
   const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
   if (machine !== undefined) return [...machine.gets, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ');
+  if (restartedCephDaemons > 0) return `${pluralize(packages, 'package')}, ${pluralize(restartedCephDaemons, 'Ceph daemon')} restarted`;
   if (packages === 0 && !rebooted) return 'nothing pending';
   return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
 }
@@ -162,9 +170,14 @@ export function formatRunOutcome(state: RunState): string {
 /** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */
 function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }: RunState): readonly string[] {
   const changed = rows.filter(
-    ({ status, done, stage }) => status === 'done' && (stage !== undefined || done?.rebooted === true || (done?.packages ?? 0) > 0),
+    ({ status, done, stage }) =>
+      status === 'done' &&
+      (stage !== undefined || done?.rebooted === true || (done?.packages ?? 0) + (done?.restartedCephDaemons ?? 0) > 0),
   );
-  const getVerb = (row: MachineStatusRow) => (rebootOnly !== undefined && row.stage === undefined ? 'rebooted' : getStageWording(row)[1]);
+  const getVerb = (row: MachineStatusRow) => {
+    if (row.done?.hasOutdatedCeph === true) return 'updated but still running the old Ceph';
+    return rebootOnly !== undefined && row.done?.rebooted === true && row.stage === undefined ? 'rebooted' : getStageWording(row)[1];
+  };
   return [...new Set(changed.map(getVerb))].map((word) => `${formatMachineCounts(changed.filter((row) => getVerb(row) === word))} ${word}`);
 }
 
@@ -207,6 +220,8 @@ const stepLabels: Readonly<Record<string, string>> = {
   'balancer-on': 'start balancer',
   protect: 'set Ceph noout',
   'protect-off': 'unset Ceph noout',
+  'restart-ceph': 'restart Ceph daemons',
+  'start-osds': 'start Ceph OSDs',
   'guard-on': 'set reboot alert',
   'guard-off': 'remove reboot alert',
   return: 'move guests back',

@@ -129,6 +129,7 @@ function isInScope(node: NodeFacts, config: Config, scope: PreflightScope): bool
  */
 function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;
+  if (scope.when === 'before-node' && scope.reboots === true) return true;
   const planned = buildNodePlan(node.name, cluster, config);
   if (planned.kind === 'left') return scope.when === 'before-node';
   return planned.track.drained || planned.track.rebootReasons.length > 0;

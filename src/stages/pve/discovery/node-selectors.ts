@@ -4,11 +4,13 @@ import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
 import { mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
+import { listRunningCephDaemons, type PresentCephFacts } from '../../../model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
 export function buildNodeHealthBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
   const facts = getHostFacts(cluster, name);
+  const ceph = findPresentCeph(cluster);
   return {
     bootId: facts.bootId.known ? facts.bootId.value : '',
     failedUnits: facts.failedUnits.known ? facts.failedUnits.value : [],
@@ -30,6 +32,7 @@ export function buildNodeHealthBaseline(name: string, cluster: ClusterState): No
     ...(facts.corosyncLinks.known ? { corosyncLinks: facts.corosyncLinks.value } : {}),
     ...(facts.kernelErrors.known ? { kernelErrors: facts.kernelErrors.value } : {}),
     ...(facts.clockSynchronised.known ? { clockSynchronised: facts.clockSynchronised.value } : {}),
+    ...(ceph === undefined ? {} : { cephDaemons: listRunningCephDaemons(ceph).filter(({ host }) => host === name) }),
     onBoot: listActiveGuests(cluster, name)
       .filter((guest) => guest.ha === undefined && guest.config.known && guest.config.value.onBoot)
       .map(({ vmid }) => vmid),
@@ -78,8 +81,13 @@ export function isHaInUse(cluster: ClusterState): boolean {
   return cluster.ha.known && cluster.ha.value.kind === 'used';
 }
 
+/** Returns `undefined` if the cluster has no Ceph or if its state is unknown. */
+export function findPresentCeph({ ceph }: Pick<ClusterState, 'ceph'>): PresentCephFacts | undefined {
+  return ceph.known && ceph.value.kind === 'present' ? ceph.value : undefined;
+}
+
 export function listNodeOsds(cluster: ClusterState, name: string): readonly number[] {
-  return cluster.ceph.known && cluster.ceph.value.kind === 'present' ? (cluster.ceph.value.osdsByHost[name] ?? []) : [];
+  return findPresentCeph(cluster)?.osdsByHost[name] ?? [];
 }
 
 /**

@@ -23,6 +23,7 @@ import {
   chooseEvacuationMethod,
 } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
 import { getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
@@ -82,20 +83,31 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
     return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };
   const set = facts.pending.value;
   const rebootReasons = listPlannedRebootReasons(facts, set, config);
-  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: noUpdatesSkipReason };
   const rebootBlocker = rebootReasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
-  if (isEmptyPackageSet(set) && !reboots)
-    return {
-      kind: 'left',
-      reason: { why: `a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker ?? ''}`, lift: fixAndRecheck },
-    };
+  const cephRestarts = planCephRestarts(reboots ? [] : predictOutdatedCephDaemons(name, cluster, set), cluster, config);
+  const skippedCeph = cephRestarts.skipped.map(describeSkippedCephRestart);
+  if (isEmptyPackageSet(set) && !reboots && cephRestarts.steps.length === 0) {
+    if (rebootBlocker !== undefined)
+      return {
+        kind: 'left',
+        reason: {
+          why: [`a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker}`, ...skippedCeph].join('; '),
+          lift: fixAndRecheck,
+        },
+      };
+    if (skippedCeph.length === 0) return { kind: 'left', reason: noUpdatesSkipReason };
+    return { kind: 'left', reason: { why: skippedCeph.join('; '), lift: formatManualCephRestart(cephRestarts.skipped) } };
+  }
   const drained = needsDrain(set, reboots, cluster, config);
   const planned = [
     ...planStepsUpToAndIncludingUpgrade(name, cluster, config, set, drained, reboots ? rebootReasons : []),
     ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
   ];
-  const steps = scheduleGuestShutdown(planned, name, set, cluster, config);
+  // The Ceph restarts are listed with their node, but they run after the last node's turn. They are sorted by id here, so that a failover
+  // does not change the plan.
+  const cephSteps = [...cephRestarts.steps].sort((a, b) => compareNamesIgnoringCase(a.id, b.id));
+  const steps = [...scheduleGuestShutdown(planned, name, set, cluster, config), ...cephSteps];
   const running = listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config));
   // Guests with a shutdown policy keep running if the node does not reboot.
   const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
@@ -115,6 +127,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
           ? undefined
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         describeEarlyShutdown(planned, name, set, cluster, config),
+        ...skippedCeph,
       ),
     },
   };
@@ -123,7 +136,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
 /** Returns whether the node must be drained before its packages are upgraded. */
 function needsDrain(set: PackageSet, reboots: boolean, cluster: ClusterState, config: Config): boolean {
   if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set);
-  if (cluster.membership.kind === 'lone') return false;
+  if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set)) return false;
   if (config.drain === 'always') return true;
   return config.drain === 'auto' && listDisruptivePackages(set, isHaInUse(cluster)).length > 0;
 }

@@ -117,7 +117,7 @@ function formatRunningKernel(facts: HostFacts): string {
 }
 
 /** Upgrading these packages restarts something that running guests or the HA manager depend on. */
-const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr|ceph-(osd|mon|mgr|mds|base))$/;
+const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr)$/;
 const disruptsHa = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
 
 /** Returns the pending packages that should only be upgraded on a drained node, even if it does not reboot. */

@@ -10,6 +10,7 @@ import { runPreflightChecks } from '../checks/preflight.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
 import { prefetchDrainPreconditions } from '../steps/drain-prefetch.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
+import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
 import { patchSingleNode } from './node-turn.ts';
 import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
@@ -78,6 +79,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   // The steps that start the load balancers are always planned again. If the run paused during those steps, resuming has stopped the
   // balancers once more, and the completed steps would not start them.
   if (balancersOn().length > 0) await runParallelStepGroup('balancer-on', balancersOn, context, true);
+  await restartOutdatedCephDaemons(context);
 }
 
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {

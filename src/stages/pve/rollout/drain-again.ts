@@ -14,6 +14,7 @@ import {
 } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { planOsdStartOnResume } from '../steps/ceph-start-osds.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
@@ -52,7 +53,8 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedStepGro
   if (reboot === undefined || isStepDone(reboot, context)) return;
   const cluster = await waitForNodeFacts(node, context);
   if (hasBootedSinceStepStart(reboot, cluster, context)) return;
-  await executeRepeatedSteps(node, planRepeatedDrain(node, cluster, after, context), context);
+  const startOsds = await planOsdStartOnResume(node, context);
+  await executeRepeatedSteps(node, [...startOsds, ...planRepeatedDrain(node, cluster, after, context)], context);
 }
 
 function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {

@@ -3,6 +3,7 @@ import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import {
   stripArchitecture,
@@ -17,6 +18,7 @@ import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
+import { predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { decideReboot } from '../plan/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -87,6 +89,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     packages: getUpgradePackages(before).changes.length,
     rebooted,
     left: after.left === undefined ? [] : [after.left],
+    ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   });
 }
 
@@ -170,7 +173,11 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   // just booted and be about to start them.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
   await probeBeforeDrain(node, steps, cluster, context);
-  return recordWave({ wave: `after:${node}`, steps, ...(left === undefined ? {} : { left }) }, context);
+  const isCephOutdated = reasons.length === 0 && predictOutdatedCephDaemons(node, cluster, getUpgradePackages(before)).length > 0;
+  return recordWave(
+    { wave: `after:${node}`, steps, ...omitUndefined({ left }), ...(isCephOutdated ? { hasOutdatedCeph: true } : {}) },
+    context,
+  );
 }
 
 async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {

@@ -16,7 +16,9 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
   const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
-  return planRevertSteps(code === 'asked' && isTurnInProgress(state) ? loans.filter(waits) : loans).map((step) =>
+  // OSDs never stay stopped during a pause, unless their node is unreachable.
+  const stoppedOsds = code === 'reboot.deadline' || code === 'host.silent' ? [] : state.loans.filter(({ kind }) => kind === 'osds-stopped');
+  return planRevertSteps([...stoppedOsds, ...(code === 'asked' && isTurnInProgress(state) ? loans.filter(waits) : loans)]).map((step) =>
     step.kind === 'return' ? { ...step, vmids } : step,
   );
 }
@@ -176,6 +178,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
       node,
       why: 'the reboot alert is no longer needed',
     })),
+    ...nodes('osds-stopped').map((node): Step => ({ id: buildRevertStepId(node, 'start-osds'), kind: 'start-osds', node, why })),
     ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', node, why })),
     ...nodes('noout').map((node): Step => ({ id: buildRevertStepId(node, 'protect-off'), kind: 'protect-off', node, why })),
     ...nodes('ha-maintenance').map((node): Step => ({

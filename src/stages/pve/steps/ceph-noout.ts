@@ -1,6 +1,6 @@
 /** Sets Ceph's `noout` flag for a node while it reboots, so that Ceph does not rebalance its data. */
 import { runQuery } from '../../../clients/core/query.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { listNooutTargets, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { UnsetNooutStep, SetNooutStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -86,7 +86,12 @@ const okToStopPollIntervalMs = 15_000;
  *
  * @throws PauseError if Ceph still refuses at the timeout.
  */
-export async function assertOsdsSafeToStop(node: string, osds: readonly number[], context: RunContext): Promise<void> {
+export async function assertOsdsSafeToStop(
+  node: string,
+  osds: readonly number[],
+  context: RunContext,
+  code: PauseCode = 'protect.failed',
+): Promise<void> {
   const { clock } = context.runtime.ports;
   const deadlineMs = clock.elapsed() + okToStopTimeoutMs;
   for (;;) {
@@ -94,7 +99,7 @@ export async function assertOsdsSafeToStop(node: string, osds: readonly number[]
     try {
       const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(osds));
       if (safety.safe) return;
-      if (isLate()) throw buildUnsafeOsdsPause(node, safety.why);
+      if (isLate()) throw buildUnsafeOsdsPause(code, node, safety.why);
     } catch (error) {
       if (!isTransientError(error) || isLate()) throw error;
     }
@@ -102,8 +107,8 @@ export async function assertOsdsSafeToStop(node: string, osds: readonly number[]
   }
 }
 
-function buildUnsafeOsdsPause(node: string, why: string): PauseError {
-  return new PauseError('protect.failed', {
+function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): PauseError {
+  return new PauseError(code, {
     what: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
     seen: why,
     next: 'wait until ceph -s shows all placement groups as active+clean; if it already does, check with "ceph osd pool ls detail" that every pool\'s size is greater than its min_size; then: proxroll resume',

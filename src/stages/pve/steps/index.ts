@@ -10,6 +10,8 @@ import { stopRebootAlertTimersHandler, startRebootAlertTimersHandler } from './r
 import { makeNewKernelDefaultHandler, armKernelTrialBootHandler } from './kernel-trial.ts';
 import { haMaintenanceOffHandler, haMaintenanceOnHandler } from './ha-maintenance.ts';
 import { setCephNooutHandler, unsetCephNooutHandler } from './ceph-noout.ts';
+import { restartCephHandler } from './ceph-restart.ts';
+import { startOsdsHandler } from './ceph-start-osds.ts';
 import { rebootHandler } from './reboot.ts';
 import { waitForNodeRejoinHandler } from './rejoin.ts';
 import { returnGuestsHandler } from './return-guests.ts';
@@ -26,6 +28,8 @@ export const pveStepHandlers: NodeStepHandlers = {
   'stop-guests': stopGuestsHandler,
   protect: setCephNooutHandler,
   'protect-off': unsetCephNooutHandler,
+  'restart-ceph': restartCephHandler,
+  'start-osds': startOsdsHandler,
   'guard-on': startRebootAlertTimersHandler,
   'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.

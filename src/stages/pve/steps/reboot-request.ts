@@ -28,6 +28,12 @@ export async function requestNodeReboot(node: string, by: FastRebootMethod | und
   getPendingReboots(context).set(node, pending);
 }
 
+/** Returns whether the node is shutting down, or has a reboot request of this run that is still pending. */
+export async function isRebootUnderWay(node: string, context: RunContext): Promise<boolean> {
+  const { stopping, isOver } = await readRebootRequestState(node, context);
+  return stopping || !isOver;
+}
+
 /**
  * Reads whether the node is shutting down, and whether the systemd units that request the reboot have ended. A unit whose state is unknown
  * counts as still running.

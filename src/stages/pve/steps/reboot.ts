@@ -33,13 +33,15 @@ import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import { SingleUseStepCache, maxStepCacheAgeMs } from '../../../engine/steps/step-cache.ts';
-import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildOldKernelBootedPauseError, rearmKernelTrialBoot, findActiveKernelTrialBoot } from './kernel-trial.ts';
 import { readStorageDependencies } from '../discovery/dependencies.ts';
 import { readGuestsOnNode } from '../discovery/live-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
+import { handOverCephDaemons } from './ceph-handover.ts';
+import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
 import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
@@ -75,6 +77,11 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
     // An earlier process may already have requested the reboot, and systemd refuses a second request during a shutdown.
     if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
+    if (findStoppedOsds(node, context) !== undefined) {
+      // An earlier attempt stopped the OSDs. The checks below pass only once they are back, which the cached state cannot show.
+      await tryStartingStoppedOsds(node, context);
+      await context.refreshClusterState();
+    }
     if (trial !== undefined) await rearmKernelTrialBoot(node, trial, bootId, context);
     let cluster = await assertSafeToReboot(node, context);
     // While tasks are running, a guest may be starting on or migrating to this node without having a process yet. The whole cluster is
@@ -92,11 +99,24 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       if (hasRestarted(by, bootId, state.bootId)) return;
       assertMachineNotOnHold(node, state.hold, context);
       await assertNodeEmpty(node, cluster, state.processes, context);
+      if (await handOverCephDaemons(step, cluster, state.bootId, context)) {
+        await assertQuorum(node, cluster, context);
+        state = await wrapQueryErrorAsStepNotStarted(readPreRebootState(node, context));
+        if (hasRestarted(by, bootId, state.bootId)) return;
+        assertMachineNotOnHold(node, state.hold, context);
+        await assertNodeEmpty(node, cluster, state.processes, context);
+      }
     } catch (error) {
+      await tryStartingStoppedOsds(node, context);
       if (method === 'quick') await unloadKexecKernel(node, context);
       throw error;
     }
-    await requestNodeReboot(node, method, context);
+    try {
+      await requestNodeReboot(node, method, context);
+    } catch (error) {
+      await tryStartingStoppedOsds(node, context);
+      throw error;
+    }
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
   // The probe throws while the node is down. The engine keeps retrying it until the step times out.
@@ -116,6 +136,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
         yes: false,
         seen: `${node} has a new boot ID, but its uptime shows that it has not rebooted since the request`,
       };
+    await forgetStoppedOsdsAfterBoot(node, context);
     if (by === 'soft' && isSameBootIgnoringSoftReboots(now, bootId)) {
       await warnAboutSurvivingProcesses(node, upFor.value.programsS, context);
       return { yes: true, kernel: running, detail: `soft reboot, still on kernel ${running}` };

@@ -10,7 +10,6 @@ import { maskNumbersInKernelMessage } from '../clients/boot/kernel-log.ts';
 import { describeZfsPoolProblem, type ZfsHealth } from '../../../model/cluster/node.ts';
 import { mayStorageDependOnStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import type { CephFacts } from '../../../model/cluster/ceph.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 
@@ -225,22 +224,6 @@ export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefi
   return lost === undefined
     ? undefined
     : `find the cause in the task log and clear the error: ${formatClearHaErrorHint(lost.sid)}; then: proxroll resume`;
-}
-
-export function listCephRecoveryProblems(ceph: CephFacts): readonly string[] {
-  if (ceph.kind === 'absent') return ['Ceph is no longer configured'];
-  return [
-    ...listCephMonitorProblems(ceph),
-    ...(ceph.osdsUp < ceph.osds ? [`${ceph.osdsUp} of ${ceph.osds} OSDs are up`] : []),
-    ...(ceph.unsettledPgs > 0 ? [`${ceph.unsettledPgs} placement groups are not active+clean yet`] : []),
-  ];
-}
-
-/** All monitors must be back before the next node goes down. */
-export function listCephMonitorProblems(ceph: CephFacts): readonly string[] {
-  if (ceph.kind === 'absent' || ceph.monitors === undefined) return [];
-  const { inQuorum, configured } = ceph.monitors;
-  return inQuorum.length < configured ? [`${inQuorum.length} of ${configured} Ceph monitors are in quorum`] : [];
 }
 
 function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly string[]): readonly string[] {

@@ -13,23 +13,23 @@ import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { zpoolStatusQuery } from '../clients/zpool.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
-import { formatDuration } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import type { WaitForNodeRecoveryStep, StepId } from '../../../model/plan/step.ts';
+import { listCephDaemonsInService } from '../../../model/cluster/ceph.ts';
+import { buildNodeStepId, type WaitForNodeRecoveryStep, type StepId } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
 import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
+import { checkCephRecovery, type CephRecoveryStatus } from './ceph-recovery.ts';
+import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   listStoppedOnbootGuests,
   countResilveringPools,
   listUnrelatedStorageOutages,
-  listCephRecoveryProblems,
-  listCephMonitorProblems,
   listHaRecoveryProblems,
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
@@ -63,7 +63,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     checkNode(step, context),
     checkClusterView(step, context),
     checkHaRecovery(step.node, context),
-    checkCephRecovery(step.node, context),
+    checkCephAfterTurn(step, context),
   ]);
   const problems = [...nodeView.problems, ...clusterView.problems, ...ha.problems, ...ceph.problems];
   if (problems.length > 0) {
@@ -265,56 +265,17 @@ async function checkHaRecovery(
   return { problems: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
 }
 
-/** Ceph recovery and ZFS resilvering can take hours on slow disks, and no other node may go down until they finish. */
-const healingTimeoutMs = 6 * 3_600_000;
-/**
- * If Ceph or ZFS is still recovering after this time, the user is warned and polling slows down, because each poll costs seconds of CPU
- * time.
- */
-const healingWarningDelayMs = 5 * 60_000;
-const healingPollIntervalMs = 30_000;
-
-/**
- * Warns once per step that Ceph or ZFS is slow to recover.
- *
- * @returns Whether the step has been waiting long enough for that warning.
- */
-async function warnAboutSlowHealing(
-  { id, node }: WaitForNodeRecoveryStep,
-  system: 'Ceph' | 'ZFS',
-  problems: readonly string[],
-  context: RunContext,
-): Promise<boolean> {
-  const { steps, warnings } = context.state();
-  const state = steps.get(id);
-  const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
-  const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
-  if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  // The warning has already been logged if there is any warning about this node since the step began. The step leaves no other warning in
-  // place while it waits.
-  const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
-  if (!hasWarned)
-    await context.record({
-      type: 'warned',
-      subject: node,
-      what: `${what}: ${problems.join('; ')}`,
-      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `zpool status on ${node}`}`,
-    });
-  return true;
-}
-
-interface CephCheckResult {
-  readonly problems: readonly string[];
-  readonly heals: boolean;
-}
-
-async function checkCephRecovery(node: string, context: RunContext): Promise<CephCheckResult> {
+/** Placement groups count only if the run has rebooted a node with OSDs, because an upgrade alone does not disturb them. */
+async function checkCephAfterTurn({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<CephRecoveryStatus> {
   const { ceph } = context.getClusterState();
-  if (!ceph.known || ceph.value.kind === 'absent') return { problems: [], heals: false };
-  const storesData = (ceph.value.osdsByHost[node] ?? []).length > 0;
-  if (!storesData && ceph.value.monitors?.inQuorum.includes(node) !== true) return { problems: [], heals: false };
-  const now = await readCephFacts(getLocalShell(context));
-  if (!now.known) return { problems: [now.why], heals: false };
-  const problems = storesData ? listCephRecoveryProblems(now.value) : listCephMonitorProblems(now.value);
-  return { problems, heals: problems.length === 1 && now.value.kind === 'present' && now.value.heals === true };
+  let daemons = before.cephDaemons;
+  // Journals of older releases do not list the daemons, so those that Ceph knows on the node are expected.
+  if (daemons === undefined) {
+    const facts = ceph.known ? ceph : await readCephFacts(getLocalShell(context));
+    if (!facts.known) return { problems: [facts.why], heals: false };
+    daemons = facts.value.kind === 'absent' ? [] : listCephDaemonsInService(facts.value, node);
+  }
+  if (daemons.length === 0) return { problems: [], heals: false };
+  const hasRebooted = context.state().steps.has(buildNodeStepId(node, 'reboot'));
+  return checkCephRecovery(daemons, hasRebooted && daemons.some(({ type }) => type === 'osd'), context);
 }

@@ -2,12 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterResources } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
-import type { CephFacts } from '../../../../src/model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../../src/model/plan/step.ts';
 import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import {
-  listCephRecoveryProblems,
   listHaRecoveryProblems,
   countResilveringPools,
   estimateGuestAutostartMs,
@@ -227,26 +225,4 @@ test('requires a known HA node, a live LRM and no failed HA service', () => {
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3', { state: 'error' })])), [
     'HA service vm:101 is in state error',
   ]);
-});
-
-test('requires all OSDs to be up and all placement groups to be clean', () => {
-  const clean: CephFacts = {
-    kind: 'present',
-    health: 'HEALTH_OK',
-    checks: [],
-    osdsUp: 3,
-    osds: 3,
-    unsettledPgs: 0,
-    osdsByHost: {},
-    nooutHosts: [],
-  };
-  assert.deepEqual(listCephRecoveryProblems(clean), []);
-  assert.deepEqual(listCephRecoveryProblems({ ...clean, monitors: { inQuorum: ['pve1', 'pve3'], configured: 3 } }), [
-    '2 of 3 Ceph monitors are in quorum',
-  ]);
-  assert.deepEqual(listCephRecoveryProblems({ ...clean, osdsUp: 2, unsettledPgs: 64 }), [
-    '2 of 3 OSDs are up',
-    '64 placement groups are not active+clean yet',
-  ]);
-  assert.deepEqual(listCephRecoveryProblems({ kind: 'absent' }), ['Ceph is no longer configured']);
 });

@@ -1,9 +1,10 @@
-/** Asks Ceph where its daemons run, and which managers and metadata servers are active. */
+/** Asks Ceph where its daemons run, and which managers and metadata servers are active, and makes those fail over. */
 import { z } from 'zod';
+import { assertNotCliOption, runCommandOrThrow, type HostShell } from '../../../../clients/core/command.ts';
 import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
 import type { Query } from '../../../../clients/core/query.ts';
 import { cephDaemonTypes, type CephDaemon, type CephFsFacts } from '../../../../model/cluster/ceph.ts';
-import { cephJsonCommand } from './command.ts';
+import { cephChangeCommand, cephJsonCommand } from './command.ts';
 
 /** A daemon's id becomes a command-line argument and a part of a unit name. */
 const daemonIdSchema = lenientStringSchema.refine((id) => /^\w[\w.-]{0,200}$/.test(id));
@@ -47,3 +48,8 @@ export const cephFsQuery: Query<CephFsFacts> = jsonQuery(cephJsonCommand('fs', '
     servers: Object.values(mdsmap.info).map(({ name, state }) => ({ name, state: state.replace(/^up:/, '') })),
   })),
 }));
+
+/** Makes a standby take over. The daemon becomes a standby itself, but keeps its process and its code. */
+export async function failOverCephDaemon(hostShell: HostShell, type: 'mgr' | 'mds', id: string): Promise<void> {
+  await runCommandOrThrow(hostShell, cephChangeCommand(type, 'fail', assertNotCliOption(id)));
+}

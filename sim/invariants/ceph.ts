@@ -1,0 +1,63 @@
+/** Checks how a run treats Ceph's daemons: they restart once and safely, and end up running the new code. */
+import { formatCephDaemon } from '../../src/model/cluster/ceph.ts';
+import { findFirstViolation, type RunHistory } from './history.ts';
+
+/** A daemon that already runs the new code needs no restart, and neither does one whose node the run reboots later. */
+export function checkCephDaemonsRestartedOnce({ facts }: RunHistory): string | undefined {
+  return findFirstViolation(facts, 'ceph.daemon', ({ daemon, node, change, wasOutdated }, index) => {
+    if (change !== 'restarted') return undefined;
+    if (!wasOutdated) return `${daemon} was restarted although it already ran the installed code`;
+    const rebootsLater = facts.slice(index).some(({ event }) => event.type === 'node.asked-to-reboot' && event.node === node);
+    return rebootsLater ? `${daemon} was restarted, and then again by the reboot of ${node}` : undefined;
+  });
+}
+
+export function checkOutdatedCephReported({ facts, journal, world }: RunHistory): string | undefined {
+  const finished = journal.find(({ event }) => event.type === 'run.finished')?.event;
+  if (finished?.type !== 'run.finished') return undefined;
+  for (const daemon of world.ceph.daemons.all.filter(({ isOutdated, pid }) => isOutdated && pid !== 0)) {
+    const { name } = daemon.node;
+    // The run cannot know about an upgrade that somebody made after the node's turn.
+    const turnEnd =
+      journal.find(({ event }) => event.type === 'node.done' && event.node === name) ??
+      journal.find(({ event }) => event.type === 'plan.made');
+    if (facts.slice(turnEnd?.at).some(({ event }) => event.type === 'package.changed' && event.node === name)) continue;
+    if (finished.patched.includes(name)) return `${name} is reported as patched, but ${formatCephDaemon(daemon)} runs old code`;
+    if (!finished.left.some((line) => line.startsWith(`${name}: `)))
+      return `${formatCephDaemon(daemon)} runs old code, and the report does not mention ${name}`;
+  }
+  return undefined;
+}
+
+/** Another host may fail between Ceph's answer and the command, or just before Ceph has noticed. */
+const raceWindowMs = 5000;
+
+export function checkCephDaemonsStoppedSafely({ facts }: RunHistory): string | undefined {
+  return findFirstViolation(facts, 'ceph.daemon', ({ daemon, change, unsafe }, index) => {
+    if (unsafe === undefined) return undefined;
+    const sinceMs = (facts[index]?.atMs ?? 0) - raceWindowMs;
+    const isRace = facts
+      .slice(0, index)
+      .some(({ atMs, event }) => atMs >= sinceMs && (event.type === 'fault' || event.type === 'node.cut' || event.type === 'node.down'));
+    return isRace ? undefined : `${daemon} was ${change} although Ceph could not spare it: ${unsafe}`;
+  });
+}
+
+/** A run that has paused or ended may leave an OSD stopped only if it could not reach the node, and has said so. */
+export function checkNoOsdLeftStopped({ journal, world }: RunHistory): string | undefined {
+  const lastIndex = journal.map(({ event }) => event.type.startsWith('run.')).lastIndexOf(true);
+  const last = journal[lastIndex]?.event;
+  if (last === undefined || last.type === 'run.began' || last.type === 'run.resumed') return undefined;
+  if (last.type === 'run.paused' && (last.code === 'host.silent' || last.code === 'reboot.deadline')) return undefined;
+  const advice = [
+    ...(last.type === 'run.abandoned' ? last.outstanding : []),
+    ...journal.slice(lastIndex).flatMap(({ event }) => (event.type === 'warned' ? [event.next] : [])),
+  ];
+  const stopped = world.ceph.daemons
+    .ofType('osd')
+    .find(
+      ({ id, node, state, isRestarting, isBroken }) =>
+        node.power === 'up' && state !== 'active' && !isRestarting && !isBroken && !advice.some((text) => text.includes(`ceph-osd@${id}`)),
+    );
+  return stopped === undefined ? undefined : `${formatCephDaemon(stopped)} is still stopped`;
+}

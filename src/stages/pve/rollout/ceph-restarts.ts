@@ -1,0 +1,91 @@
+/**
+ * Restarts the Ceph daemons that still run old code after the last node's turn. Only then is it known which nodes have rebooted, and their
+ * daemons need no restart.
+ */
+import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { assertEnoughTimeToPatchMachine } from '../../../engine/safety/time-left.ts';
+import { executeStep } from '../../../engine/steps/execute-step.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { emptyPackageSet } from '../../../model/packages/package-set.ts';
+import type { RestartCephStep } from '../../../model/plan/step.ts';
+import { runPreflightChecks } from '../checks/preflight.ts';
+import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
+import { findNodeSkipReason } from '../plan/plan.ts';
+import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+
+/** A restart and the recovery after it rarely take longer than this. */
+const restartEstimateMs = 2 * 60_000;
+
+/** @throws PauseError, ProcessStoppedError or CancelRequestedError. */
+export async function restartOutdatedCephDaemons(context: RunContext): Promise<void> {
+  const { nodesDone, steps } = context.state();
+  const nodes = nodesDone.flatMap(({ node, hasOutdatedCeph, restartedCephDaemons }) =>
+    hasOutdatedCeph === true && restartedCephDaemons === undefined ? [node] : [],
+  );
+  if (nodes.length === 0) return;
+  // An interrupted restart is finished first. Its daemons may no longer look outdated, but Ceph has not recovered yet.
+  for (const { step, status } of [...steps.values()])
+    if (step.kind === 'restart-ceph' && status === 'in-flight') await executeStep(step, context);
+  const cluster = await waitForFactsOfAllNodes(nodes, context);
+  const outdated = nodes.flatMap((node) => predictOutdatedCephDaemons(node, cluster, emptyPackageSet));
+  const planned = planCephRestarts(outdated, cluster, context.runtime.config);
+  const skipped = [...planned.skipped];
+  if (planned.steps.length > 0) await context.record({ type: 'steps.planned', wave: 'restart-ceph', steps: planned.steps });
+  for (const step of planned.steps) {
+    const why = await restartUnlessSkipped(step, context);
+    if (why !== undefined) skipped.push({ daemons: step.daemons, why });
+  }
+  for (const node of nodes) {
+    const own = skipped.filter(({ daemons }) => daemons[0]?.host === node);
+    const left = [...new Set(own.map(({ why }) => why))].map((why) =>
+      describeSkippedCephRestart({ why, daemons: own.flatMap((entry) => (entry.why === why ? entry.daemons : [])) }),
+    );
+    await context.record({ type: 'ceph.done', node, restarted: countRestartedDaemons(node, context), left });
+  }
+}
+
+/** Returns one cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. */
+async function waitForFactsOfAllNodes(nodes: readonly string[], context: RunContext): Promise<ClusterState> {
+  let cluster = await waitForNodeFacts(nodes[0] ?? '', context);
+  for (;;) {
+    const silent = nodes.find((node) => !getNodeOrThrow(cluster, node).host.answered);
+    if (silent === undefined) return cluster;
+    cluster = await waitForNodeFacts(silent, context);
+  }
+}
+
+/** @returns Why the step was skipped, if its node has been put on hold or excluded since its turn. */
+async function restartUnlessSkipped(step: RestartCephStep, context: RunContext): Promise<string | undefined> {
+  const { config } = context.runtime;
+  const subject = `the restart of ${formatCephDaemons(step.daemons)}`;
+  await pauseBetweenMachinesIfRequested(subject, context);
+  const node = getNodeOrThrow(await waitForHealthyCeph(step.node, context), step.node);
+  // If the node does not answer, the step waits for it.
+  const skipReason = node.host.answered ? findNodeSkipReason(node, config, context.state().only) : undefined;
+  if (skipReason !== undefined) return `the node is ${skipReason.why}`;
+  assertEnoughTimeToPatchMachine(subject, [{ what: 'restart and recovery', ms: restartEstimateMs }], context);
+  await executeStep(step, context);
+  return undefined;
+}
+
+/** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
+function waitForHealthyCeph(node: string, context: RunContext): Promise<ClusterState> {
+  const { config } = context.runtime;
+  const { run, loans } = context.state();
+  const listFindings = (cluster: ClusterState) =>
+    runPreflightChecks(cluster, config, { when: 'before-node', node, run, loans, reboots: true }).filter(
+      ({ check, subject }) => check === 'ceph' && subject === 'cluster',
+    );
+  return waitForChecksToPass(context, node, listFindings, 0, minutesToMs(config.deadlines.drain));
+}
+
+function countRestartedDaemons(node: string, context: RunContext): number {
+  return [...context.state().steps.values()].reduce((sum, state) => {
+    const outdated =
+      state.status === 'done' && state.step.kind === 'restart-ceph' && state.step.node === node ? state.remembered['outdated'] : undefined;
+    return sum + (Array.isArray(outdated) ? outdated.length : 0);
+  }, 0);
+}

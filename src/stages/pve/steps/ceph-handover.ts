@@ -1,0 +1,146 @@
+/**
+ * Hands a node's Ceph work over to the other nodes right before its reboot. In a plain reboot, systemd stops the monitor and the OSDs at
+ * the same moment, so the OSDs' notice is lost during the monitor election, and writes stall for 11 to 17 s (measured).
+ */
+import { runQuery, tryQuery } from '../../../clients/core/query.ts';
+import { ProcessStoppedError, CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { listDegradedFileSystems } from '../../../gates/ceph-recovery.ts';
+import {
+  formatCephDaemon,
+  formatCephDaemons,
+  isServingCephFs,
+  listRunningCephDaemons,
+  type CephDaemon,
+} from '../../../model/cluster/ceph.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { RebootStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { formatList } from '../../../model/text/format.ts';
+import { activeCephManagerQuery, cephFsQuery, failOverCephDaemon } from '../clients/ceph/daemons.ts';
+import { osdMapQuery } from '../clients/ceph/osd-map.ts';
+import { controlCephUnits } from '../clients/ceph/units.ts';
+import { findPresentCeph } from '../discovery/node-selectors.ts';
+import { assertOsdsSafeToStop } from './ceph-noout.ts';
+
+/** A takeover usually needs 5 s, but a standby may wait 45 s for clients to reconnect, and may have a long journal to replay. */
+const mdsTakeoverTimeoutMs = 3 * 60_000;
+const osdStopTimeoutMs = 60_000;
+const pollIntervalMs = 1000;
+
+/**
+ * Fails over the node's active metadata server, stops its OSDs, and fails over its active manager. The manager is last, because Ceph needs
+ * it to answer `ok-to-stop`. Failovers need no undoing.
+ *
+ * @returns Whether the node runs any Ceph daemon. If so, time has passed since the caller's last checks.
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError. The OSDs may be stopped then.
+ */
+export async function handOverCephDaemons(step: RebootStep, cluster: ClusterState, bootId: string, context: RunContext): Promise<boolean> {
+  const ceph = findPresentCeph(cluster);
+  const running = ceph === undefined ? [] : listRunningCephDaemons(ceph);
+  const select = (type: CephDaemon['type'], isHere: boolean) =>
+    running.filter((daemon) => daemon.type === type && (daemon.host === step.node) === isHere);
+  if (select('mds', false).length > 0) for (const mds of select('mds', true)) await handOverMetadataServer(step, mds, context);
+  if (select('osd', true).length > 0) await stopOsds(step, select('osd', true), select('osd', false), bootId, context);
+  if (select('mgr', false).length > 0) for (const manager of select('mgr', true)) await handOverManager(manager, context);
+  return running.some(({ host }) => host === step.node);
+}
+
+async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context: RunContext): Promise<void> {
+  const shell = getLocalShell(context);
+  const before = await wrapQueryErrorAsStepNotStarted(runQuery(shell, cephFsQuery));
+  const served = before.fileSystems.find(({ servers }) => servers.some(({ name }) => name === mds.id));
+  const hasSuccessor = before.standbys.length > 0 || served?.servers.some(({ state }) => state === 'standby-replay') === true;
+  if (isServingCephFs(before, mds.id) && hasSuccessor)
+    await warnIfItFails(step.node, `fail over ${formatCephDaemon(mds)}`, () => failOverCephDaemon(shell, 'mds', mds.id), context);
+  // An earlier attempt may have begun a takeover, so the file systems are checked even if this server no longer serves one.
+  const problem = await pollUntilNoProblem(step, mdsTakeoverTimeoutMs, context, async () => {
+    const cephFs = await tryQuery(shell, cephFsQuery);
+    if (!cephFs.known) return cephFs.why;
+    const degraded = listDegradedFileSystems({ cephFs: cephFs.value });
+    return degraded.length === 0 ? undefined : `a metadata server of ${formatList(degraded)} is not active`;
+  });
+  if (problem !== undefined) throw buildUnsafeRebootPause(step.node, 'no other metadata server has taken over CephFS', problem);
+}
+
+async function stopOsds(
+  step: RebootStep,
+  osds: readonly CephDaemon[],
+  otherOsds: readonly CephDaemon[],
+  bootId: string,
+  context: RunContext,
+): Promise<void> {
+  const { node } = step;
+  const ids = osds.map(({ id }) => Number(id));
+  await wrapQueryErrorAsStepNotStarted(assertOsdsSafeToStop(node, ids, context, 'reboot.unsafe'));
+  await context.record({ type: 'loan.taken', loan: { kind: 'osds-stopped', node, osds: ids, bootId } });
+  const isStopping = await warnIfItFails(node, 'stop its OSDs', () => controlCephUnits(getHostShell(context, node), 'stop', osds), context);
+  let upIds: ReadonlySet<string> | undefined;
+  const problem = await pollUntilNoProblem(step, osdStopTimeoutMs, context, async () => {
+    const osdMap = await tryQuery(getLocalShell(context), osdMapQuery);
+    upIds = osdMap.known ? new Set(osdMap.value.osdStates.flatMap(({ id, isUp }) => (isUp ? [String(id)] : []))) : undefined;
+    if (!osdMap.known) return osdMap.why;
+    const lost = otherOsds.filter(({ id }) => upIds?.has(id) === false);
+    if (lost.length > 0) throw buildUnsafeRebootPause(node, 'Ceph has just lost other OSDs', `down: ${formatCephDaemons(lost)}`);
+    const up = osds.filter(({ id }) => upIds?.has(id) === true);
+    return isStopping && up.length > 0 ? `Ceph has not marked ${formatCephDaemons(up)} as down` : undefined;
+  });
+  if (problem !== undefined && upIds === undefined) throw buildUnsafeRebootPause(node, 'Ceph stopped responding', problem);
+  if (problem !== undefined) await warnAboutStall(node, problem, context);
+  if ((await context.readControlRequest()) === 'stop') throw new CancelRequestedError(`asked to stop before the reboot of ${node}`);
+}
+
+/** Clients do not depend on the manager, so the takeover is not awaited. It only saves the 30 s that Ceph needs to notice a dead one. */
+async function handOverManager(manager: CephDaemon, context: RunContext): Promise<void> {
+  const shell = getLocalShell(context);
+  const failOverIfActive = async () => {
+    if ((await runQuery(shell, activeCephManagerQuery)) === manager.id) await failOverCephDaemon(shell, 'mgr', manager.id);
+  };
+  await warnIfItFails(manager.host, `fail over ${formatCephDaemon(manager)}`, failOverIfActive, context);
+}
+
+/**
+ * A failed handover does not stop the run, because the reboot is as safe without it.
+ *
+ * @returns Whether the action succeeded.
+ */
+async function warnIfItFails(node: string, what: string, action: () => Promise<void>, context: RunContext): Promise<boolean> {
+  try {
+    await action();
+    return true;
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    await warnAboutStall(node, `could not ${what} (${error.message})`, context);
+    return false;
+  }
+}
+
+async function warnAboutStall(node: string, problem: string, context: RunContext): Promise<void> {
+  await context.record({ type: 'warned', subject: node, what: `${problem}; Ceph may stall briefly during the reboot`, next: '' });
+}
+
+/** @returns The problem that remains at the timeout, if there is one. */
+async function pollUntilNoProblem(
+  step: RebootStep,
+  timeoutMs: number,
+  context: RunContext,
+  findProblem: () => Promise<string | undefined>,
+): Promise<string | undefined> {
+  const { clock } = context.runtime.ports;
+  const deadlineMs = clock.elapsed() + timeoutMs;
+  for (;;) {
+    const problem = await findProblem();
+    if (context.stop.aborted) throw new ProcessStoppedError(step);
+    if (problem === undefined || clock.elapsed() >= deadlineMs) return problem;
+    await clock.sleep(pollIntervalMs, context.stop);
+  }
+}
+
+function buildUnsafeRebootPause(node: string, cause: string, seen: string): PauseError {
+  return new PauseError('reboot.unsafe', {
+    what: `cannot reboot ${node}: ${cause}`,
+    seen,
+    next: 'check ceph -s, and wait until Ceph has recovered; then: proxroll resume',
+  });
+}

@@ -1,0 +1,44 @@
+/** Collects the facts with which the recovery gate judges Ceph after a reboot or a daemon restart. */
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
+import type { CephDaemon } from '../../../model/cluster/ceph.ts';
+import type { Step } from '../../../model/plan/step.ts';
+import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';
+import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
+
+export interface CephRecoveryStatus {
+  readonly problems: readonly string[];
+  /** True if the only problem is a recovery that ends by itself. */
+  readonly heals: boolean;
+}
+
+/** Checks that the daemons serve again. While placement groups are awaited, only the status is read, which is one command instead of five. */
+export async function checkCephRecovery(
+  daemons: readonly CephDaemon[],
+  awaitsPlacementGroups: boolean,
+  context: RunContext,
+): Promise<CephRecoveryStatus> {
+  const status = await readCephStatus(getLocalShell(context));
+  if (!status.known) return { problems: [status.why], heals: false };
+  const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
+  if (unsettled !== undefined) return { problems: [unsettled], heals: status.value.heals === true };
+  const facts = await readCephFacts(getLocalShell(context), status.value);
+  if (!facts.known) return { problems: [facts.why], heals: false };
+  return {
+    problems: facts.value.kind === 'absent' ? ['Ceph is no longer configured'] : listCephDaemonProblems(daemons, facts.value),
+    heals: false,
+  };
+}
+
+/** Builds the probe result of a step that waits for Ceph. A recovery that ends by itself extends the step's timeout. */
+export async function buildCephWaitResult(
+  step: Step,
+  { problems, heals }: CephRecoveryStatus,
+  context: RunContext,
+): Promise<StepProbeResult> {
+  const seen = problems.join('; ');
+  if (!heals) return { yes: false, seen };
+  const isSlow = await warnAboutSlowHealing(step, 'Ceph', problems, context);
+  return { yes: false, seen, alsoMs: healingTimeoutMs, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
+}

@@ -1,0 +1,42 @@
+/** Sets the limits for waiting until redundant storage has recovered, and warns if that takes long. */
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { Step } from '../../../model/plan/step.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+
+/** Ceph recovery and ZFS resilvering can take hours on slow disks, and no other node may go down until they finish. */
+export const healingTimeoutMs = 6 * 3_600_000;
+/**
+ * If Ceph or ZFS is still recovering after this time, the user is warned and polling slows down, because each poll costs seconds of CPU
+ * time.
+ */
+const healingWarningDelayMs = 5 * 60_000;
+export const healingPollIntervalMs = 30_000;
+
+/**
+ * Warns once per step that Ceph or ZFS is slow to recover.
+ *
+ * @returns Whether the step has been waiting long enough for that warning.
+ */
+export async function warnAboutSlowHealing(
+  { id, node }: Pick<Step, 'id' | 'node'>,
+  system: 'Ceph' | 'ZFS',
+  problems: readonly string[],
+  context: RunContext,
+): Promise<boolean> {
+  const { steps, warnings } = context.state();
+  const state = steps.get(id);
+  const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
+  const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
+  if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
+  // The warning has already been logged if there is any warning about this node since the step began. The step leaves no other warning in
+  // place while it waits.
+  const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
+  if (!hasWarned)
+    await context.record({
+      type: 'warned',
+      subject: node,
+      what: `${what}: ${problems.join('; ')}`,
+      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `zpool status on ${node}`}`,
+    });
+  return true;
+}
