@@ -227,9 +227,9 @@
 # (true or false)
 #deactivate_rebalance: false
 
-# Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that proxroll
-# always treats as harmless. Ceph errors, OSDs that are down and placement groups that are not clean always stop
-# a run.
+# Ceph health codes that do not stop a run, such as `OSD_NEARFULL`, in addition to those that proxroll always
+# treats as harmless. Codes of errors are allowed too. Whatever is listed, no OSD is stopped while another is
+# down, placement groups are not clean, `nodown` or `noup` is set, or `ceph osd ok-to-stop` refuses.
 # (list of texts)
 #harmless_ceph_checks: []
 
@@ -330,8 +330,8 @@
 #   (whole number, 1 to 1440)
 #  maintenance: 10
 
-#   Timeout for moving all guests off a node; also the longest wait for a backup or other task that delays a
-#   node or a scheduled run, in minutes.
+#   Timeout for moving all guests off a node; also the longest wait for a backup, another task or Ceph
+#   rebalancing that delays a node or a scheduled run, in minutes.
 #   (whole number, 1 to 1440)
 #  drain: 120
 

@@ -59,6 +59,8 @@ export class SimCephDaemons {
         return { type, id, node, unit: `ceph-${type}@${id}.service`, isBroken, isOutdated, ...process };
       }),
     );
+    for (const { installed } of this.all.map(({ node }) => node.apt))
+      if (!installed.has('ceph-base')) installed.set('ceph-base', installed.get('ceph-common') ?? '19.2.3-pve1');
     for (const type of ['mgr', 'mds'] as const) this.#active.set(type, this.ofType(type)[0]);
     world.log.listen(({ event }) => {
       if (event.type === 'package.changed')

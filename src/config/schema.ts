@@ -243,10 +243,10 @@ const keysSchema = z.strictObject({
     'Switch off automatic rebalancing of the HA manager (`crs: ha-auto-rebalance` in datacenter.cfg, Proxmox VE 9.2) during the run, and restore it at the end. If this is false, proxroll refuses to start a run while rebalancing is enabled and HA is in use, because both would move guests at the same time.',
   ),
   harmless_ceph_checks: z
-    .array(z.string().regex(/^[A-Z][A-Z0-9_]*$/, 'must be the code of a health check, such as POOL_NO_REDUNDANCY'))
+    .array(z.string().regex(/^[A-Z][A-Z0-9_]*$/, 'must be the code of a health check, such as OSD_NEARFULL'))
     .default([])
     .describe(
-      'Ceph health warnings that do not stop a run, such as `POOL_NO_REDUNDANCY`, in addition to those that proxroll always treats as harmless. Ceph errors, OSDs that are down and placement groups that are not clean always stop a run.',
+      'Ceph health codes that do not stop a run, such as `OSD_NEARFULL`, in addition to those that proxroll always treats as harmless. Codes of errors are allowed too. Whatever is listed, no OSD is stopped while another is down, placement groups are not clean, `nodown` or `noup` is set, or `ceph osd ok-to-stop` refuses.',
     ),
   hold_paths: holdPathsSchema
     .default(['/etc/proxroll/hold'])
@@ -345,7 +345,7 @@ const keysSchema = z.strictObject({
       maintenance: minutesKey(10, 'Timeout for the HA manager to put a node into maintenance mode, or take it out'),
       drain: minutesKey(
         120,
-        'Timeout for moving all guests off a node; also the longest wait for a backup or other task that delays a node or a scheduled run',
+        'Timeout for moving all guests off a node; also the longest wait for a backup, another task or Ceph rebalancing that delays a node or a scheduled run',
       ),
       guest: minutesKey(
         30,

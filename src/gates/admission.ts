@@ -162,9 +162,9 @@ function judgeFindings(
 ): RunAdmissionVerdict | undefined {
   if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 
-  // For a scheduled run, a busy apt blocks the start instead of only causing a warning. Otherwise the run would pause a few minutes later,
-  // when nobody is watching.
-  const escalated = findings.map((finding): Finding => (isAptBusy(finding) ? { ...finding, severity: 'blocker' } : finding));
+  // For a scheduled run, a busy apt or a recovering Ceph blocks the start instead of only causing a warning. Otherwise the run could pause
+  // later, when nobody is watching.
+  const escalated = findings.map((finding): Finding => (delaysScheduledRun(finding) ? { ...finding, severity: 'blocker' } : finding));
   const blockers = escalated.filter(isBlockingFinding);
   if (blockers.length === 0) return undefined;
   if (wait === undefined) return { kind: 'blocked', findings: escalated };
@@ -180,8 +180,8 @@ function judgeFindings(
   return remainingMs > 0 ? { kind: 'wait', findings: blockers, isTransient, remainingMs } : { kind: 'blocked', findings: escalated };
 }
 
-function isAptBusy({ check, passes }: Finding): boolean {
-  return check === 'dpkg' && passes === true;
+function delaysScheduledRun({ check, passes }: Finding): boolean {
+  return (check === 'dpkg' || check === 'ceph') && passes === true;
 }
 
 function getWindowRemainingMs(window: MaintenanceWindowStatus): number {

@@ -22,6 +22,8 @@ const markers: readonly ReleaseMarker[] = [
   { product: 'Proxmox VE', packages: /^pve-manager$/, releaseOf: getMajorVersion },
   { product: 'Proxmox Backup Server', packages: /^proxmox-backup-server$/, releaseOf: getMajorVersion },
   { product: 'OpenMediaVault', packages: /^openmediavault$/, releaseOf: getMajorVersion },
+  // Only Ceph's daemons count, because its clients work with servers of other releases.
+  { product: 'Ceph', packages: /^ceph-(base|mon|mgr|osd|mds)$/, releaseOf: getMajorVersion },
   { product: 'Debian', packages: /^base-files$/, releaseOf: getMajorVersion },
   { product: 'Fedora', packages: /^fedora-release-common(\.noarch)?$/, releaseOf: getMajorVersion },
   { product: 'Enterprise Linux', packages: /^(rocky|almalinux|redhat|centos-stream)-release(\.\w+)?$/, releaseOf: getMajorVersion },
@@ -33,10 +35,11 @@ const ubuntu: ReleaseMarker = { product: 'Ubuntu', packages: /^base-files$/, rel
 
 /** Returns the releases that installing these packages would change; the list is empty for an ordinary update. */
 export function findReleaseUpgrades({ changes }: Pick<PackageSet, 'changes'>): readonly ReleaseUpgrade[] {
-  return changes.flatMap(({ name, from, to }) => {
+  const upgrades = changes.flatMap(({ name, from, to }) => {
     if (from === undefined) return [];
     const candidates = from.includes('ubuntu') ? [ubuntu, ...markers] : markers;
     const marker = candidates.find(({ packages }) => packages.test(stripArchitecture(name)));
     return marker === undefined || marker.releaseOf(from) === marker.releaseOf(to) ? [] : [{ product: marker.product, name, from, to }];
   });
+  return upgrades.filter((upgrade) => upgrade === upgrades.find(({ product }) => product === upgrade.product));
 }

@@ -12,6 +12,7 @@ const crossings: readonly (readonly [product: string, name: string, from: string
   ['Proxmox VE', 'pve-manager', '8.4.14', '9.0.3'],
   ['Proxmox Backup Server', 'proxmox-backup-server', '3.4.7-1', '4.0.11-2'],
   ['OpenMediaVault', 'openmediavault', '7.7.20-1', '8.0.1-1'],
+  ...['base', 'mon', 'mgr', 'osd', 'mds'].map((part) => ['Ceph', `ceph-${part}`, '19.2.3-pve1', '20.2.1-pve1'] as const),
   ['Fedora', 'fedora-release-common', '41-29', '42-25'],
   ['Fedora', 'fedora-release-common.noarch', '41-29', '42-25'],
   ['Enterprise Linux', 'rocky-release.noarch', '9.6-1.3.el9', '10.0-1.6.el10'],
@@ -33,6 +34,8 @@ const updates: readonly (readonly [name: string, from: string, to: string])[] = 
   ['base-files', '12.3', '12.4+deb12u1'],
   ['base-files', '13ubuntu10', '13ubuntu10.3'],
   ['pve-manager', '9.0.3', '9.1.1'],
+  ['ceph-osd', '19.2.3-pve1', '19.2.6-pve1'],
+  ['ceph-common', '19.2.3-pve1', '20.2.1-pve1'],
   ['rocky-release.noarch', '9.5-1.2.el9', '9.6-1.3.el9'],
   ['alpine-release', '3.22.0-r0', '3.22.2-r0'],
   ['systemd', '255.4-1ubuntu8', '257.4-1ubuntu3'],
@@ -51,4 +54,12 @@ test('ignores packages whose name only contains that of a release package', () =
 
 test('ignores a release package that is newly installed', () => {
   assert.deepEqual(findReleaseUpgrades({ changes: [{ name: 'base-files', to: '13.8', origin }] }), []);
+});
+
+test('reports each product once', () => {
+  const changes = ['ceph-mon', 'pve-manager', 'ceph-osd'].map((name) => ({ name, from: '19.2', to: '20.2', origin }));
+  assert.deepEqual(
+    findReleaseUpgrades({ changes }).map(({ name }) => name),
+    ['ceph-mon', 'pve-manager'],
+  );
 });

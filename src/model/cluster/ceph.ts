@@ -2,7 +2,8 @@
 import { formatShortList } from '../text/format.ts';
 import type { NodeFacts } from './node.ts';
 
-export type CephFacts = { readonly kind: 'absent' } | PresentCephFacts;
+/** `externalFailure` is set if `ceph.conf` describes a Ceph on other machines that could not be queried, and says why. */
+export type CephFacts = { readonly kind: 'absent'; readonly externalFailure?: string } | PresentCephFacts;
 
 /** The optional fields are missing in data saved by older releases. */
 export interface PresentCephFacts {
@@ -18,6 +19,10 @@ export interface PresentCephFacts {
   readonly unsettledPgs: number;
   /** True if all unsettled placement groups are recovering and nothing blocks their recovery. */
   readonly heals?: true;
+  /** True if the unsettled placement groups are only moving to other OSDs, and have all their copies meanwhile. */
+  readonly isOnlyRebalancing?: true;
+  /** The hosts whose OSDs `ok-to-stop` refuses to stop. Ceph is asked in advance only if a pool might not tolerate the loss of a host. */
+  readonly indispensableHosts?: readonly string[];
   /** OSD ids by the machine that they last ran on, whatever its name in the CRUSH tree is. */
   readonly osdsByHost: Readonly<Record<string, readonly number[]>>;
   readonly osdStates?: readonly CephOsdState[];

@@ -107,6 +107,8 @@ export interface HostFacts {
   readonly hold: QueryResult<HoldFileContents | 'none'>;
   /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;
+  /** False if the node cannot run any Ceph daemon, because all of them need the package `ceph-base`. It is undefined if that is unknown. */
+  readonly hasCephServerPackages?: boolean;
   /** The installed versions of the packages that matter for compatibility between nodes, such as `pve-qemu-kvm`, keyed by package name. */
   readonly versions: QueryResult<Readonly<Record<string, string>>>;
 }

@@ -67,9 +67,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   ceph: {
     means:
-      'Ceph cannot tolerate the loss of a host right now: OSDs are down, placement groups are not active+clean, or a health warning may make a reboot unsafe.',
-    fix: 'Fix what `ceph -s` reports. If you know that a warning is harmless, add its code to `harmless_ceph_checks` or mute it with `ceph health mute CODE`.',
-    more: 'Codes that do not affect a reboot are ignored, such as `RECENT_CRASH`, `PG_NOT_SCRUBBED` or `POOL_TOO_FEW_PGS`. If you have set `noout`, `noscrub`, `nodeep-scrub` or `notieragent`, the flag stays set and causes a warning; other flags stop the run. A node is not rebooted while it runs the only manager or a monitor that is needed for quorum. OSDs are matched to nodes by their host name in the CRUSH tree. If a CRUSH host matches no node, nodes without OSDs under their own name are not rebooted, because those OSDs may be theirs.',
+      'Ceph cannot spare a node, either right now or at all: an OSD is down, a flag or health code makes a restart unsafe, a pool has no spare copy, or the node runs a monitor, manager or metadata server that nothing can replace.',
+    fix: 'Fix what `ceph health detail` reports. If you know that a warning or error is harmless, add its code to `harmless_ceph_checks`. To install updates without any reboot or daemon restart, set `reboot: never`.',
+    more: 'A problem blocks only the work that it endangers, and is a warning otherwise. The run waits for rebalancing and recovery for up to `deadlines.drain`. Codes that do not affect a reboot are ignored, such as `RECENT_CRASH` or `PG_NOT_SCRUBBED`. The `AUTH_INSECURE_*` codes about old key types cause a warning; proxroll never rotates keys. Maintenance flags such as `noout` stay set and cause a warning, whereas `nodown` and `noup` block even if their health warning is muted.',
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
@@ -175,7 +175,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     means:
       'apt would do more than install updates: it would remove packages, downgrade them, switch to another release, or give the nodes different versions.',
     fix: 'Run `apt-get -s dist-upgrade` on the node to see the details. List packages that may be removed in `allow_removals`.',
-    more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error.",
+    more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error.",
   },
   'apt-holds': {
     means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',

@@ -15,6 +15,7 @@ import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../.
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { addStoredBackupsToClusterState } from './backup-listings.ts';
 import { addBackupServerTasksToGuests } from './backup-servers.ts';
+import { completeCephFacts } from './ceph.ts';
 import { collectNodeFacts } from './observe-host.ts';
 import { locateStorageServers } from './storage-servers.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
@@ -63,7 +64,7 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
     ...getClusterSettings(guests.cluster),
     ...servers,
     tasks: running,
-    ceph,
+    ceph: await completeCephFacts(ceph, hosts, local),
     lock,
   };
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(state, runtime, previous), runtime);

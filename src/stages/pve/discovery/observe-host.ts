@@ -180,6 +180,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     // An expired hold is ignored.
     hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
     versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
+    ...(installed.known ? { hasCephServerPackages: installed.value['ceph-base'] !== undefined } : {}),
     // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
     pveVersion: getPveVersion(installed),
     ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined

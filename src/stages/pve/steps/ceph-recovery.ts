@@ -1,6 +1,7 @@
 /** Collects the facts with which the recovery gate judges Ceph after a reboot or a daemon restart. */
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
 import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
 import type { CephDaemon } from '../../../model/cluster/ceph.ts';
 import type { Step } from '../../../model/plan/step.ts';
@@ -22,7 +23,7 @@ export async function checkCephRecovery(
   const status = await readCephStatus(getLocalShell(context));
   if (!status.known) return { problems: [status.why], heals: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
-  if (unsettled !== undefined) return { problems: [unsettled], heals: status.value.heals === true };
+  if (unsettled !== undefined) return { problems: [unsettled], heals: findUncleanPlacementGroups(status.value)?.passes === true };
   const facts = await readCephFacts(getLocalShell(context), status.value);
   if (!facts.known) return { problems: [facts.why], heals: false };
   return {

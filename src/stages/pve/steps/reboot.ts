@@ -38,7 +38,7 @@ import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildOldKernelBootedPauseError, rearmKernelTrialBoot, findActiveKernelTrialBoot } from './kernel-trial.ts';
 import { readStorageDependencies } from '../discovery/dependencies.ts';
 import { readGuestsOnNode } from '../discovery/live-guests.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { findPresentCeph, listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
 import { handOverCephDaemons } from './ceph-handover.ts';
 import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
@@ -291,7 +291,9 @@ async function mayOtherNodesBeMigrating(node: string, context: RunContext): Prom
  * @throws PauseError
  */
 async function assertSafeToReboot(node: string, context: RunContext): Promise<ClusterState> {
-  const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, freshClusterStateMaxAgeMs);
+  // Ceph can lose a monitor or an OSD within seconds, so a node with Ceph daemons is never judged by a cached state.
+  const runsCeph = findPresentCeph(context.getClusterState())?.daemons?.some(({ host }) => host === node) === true;
+  const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, runsCeph ? 0 : freshClusterStateMaxAgeMs);
   await assertQuorum(node, cluster, context);
   return cluster;
 }

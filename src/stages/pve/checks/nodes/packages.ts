@@ -1,4 +1,5 @@
 /** Checks that apt would only install updates: it must not switch to another release or remove packages that the node needs. */
+import { cephReleaseUpgradeSteps } from '../../../../gates/ceph-health.ts';
 import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import {
@@ -109,6 +110,6 @@ function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingW
     subject: node,
     what: `apt on ${node} would upgrade to another release of ${product}`,
     seen: `${name} ${from} to ${to}`,
-    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or upgrade the cluster manually first`,
+    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or upgrade the cluster manually first${product === 'Ceph' ? `, in this order: ${cephReleaseUpgradeSteps}` : ''}`,
   }));
 }

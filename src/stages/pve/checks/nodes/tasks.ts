@@ -1,4 +1,5 @@
 /** Checks for running tasks that a reboot would interrupt. */
+import { isCephRestartTask } from '../../../../gates/ceph-health.ts';
 import { formatDuration, pluralize } from '../../../../model/text/format.ts';
 import {
   buildReadFailureFinding,
@@ -17,8 +18,10 @@ export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
 export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
   if (!cluster.tasks.known) return buildReadFailureFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
-  return cluster.tasks.value.map((task) => {
+  return cluster.tasks.value.flatMap((task) => {
     const isBlocking = checkedNodes.some((node) => node.name === task.node);
+    // A restart of Ceph daemons on another node is not harmless, and the Ceph check reports it.
+    if (!isBlocking && isCephRestartTask(task)) return [];
     const possibleTarget =
       !isBlocking && scope.when === 'before-node' && scope.reboots === true && migrationTaskTypes.includes(task.type)
         ? scope.node

@@ -7,7 +7,7 @@ import { cephJsonCommand } from './command.ts';
 
 export interface CephStatus extends Pick<
   PresentCephFacts,
-  'health' | 'checks' | 'errors' | 'osds' | 'osdsUp' | 'unsettledPgs' | 'heals' | 'monitors'
+  'health' | 'checks' | 'errors' | 'osds' | 'osdsUp' | 'unsettledPgs' | 'heals' | 'isOnlyRebalancing' | 'monitors'
 > {
   /** True if there is a file system or a metadata server. */
   readonly usesCephFs: boolean;
@@ -46,6 +46,7 @@ export const cephStatusQuery: Query<CephStatus> = jsonQuery(
     const listed = states.reduce((sum, state) => sum + state.count, 0);
     const unsettled = Math.max(pgmap.num_pgs ?? 0, listed) - settled;
     const healing = states.filter((state) => isRecoveringPgState(state.state_name)).reduce((sum, state) => sum + state.count, 0);
+    const moving = states.filter((state) => isRebalancingPgState(state.state_name)).reduce((sum, state) => sum + state.count, 0);
     const configured = monmap?.num_mons ?? monmap?.mons?.length;
     return {
       ...(inQuorum === undefined || configured === undefined ? {} : { monitors: { inQuorum: [...inQuorum].sort(), configured } }),
@@ -57,6 +58,7 @@ export const cephStatusQuery: Query<CephStatus> = jsonQuery(
       osdsUp: osdmap.num_up_osds,
       unsettledPgs: unsettled,
       ...(unsettled > 0 && healing === unsettled ? { heals: true as const } : {}),
+      ...(unsettled > 0 && moving === unsettled ? { isOnlyRebalancing: true as const } : {}),
     };
   },
 );
@@ -75,13 +77,18 @@ function isCleanPgState(state: string): boolean {
 }
 
 /**
- * A placement group counts as recovering if its objects are being copied or are queued for it. Waiting for space (`backfill_toofull`) or
- * for lost objects (`recovery_unfound`) does not count, because those states need an administrator. Source: Ceph's documentation,
- * "Placement Group States".
+ * A placement group counts as recovering if its OSDs are peering, or if its objects are being copied or are queued for it. Waiting for
+ * space (`backfill_toofull`) or for lost objects (`recovery_unfound`) does not count, because those states need an administrator. Source:
+ * Ceph's documentation, "Placement Group States".
  */
 function isRecoveringPgState(state: string): boolean {
   const parts = state.split('+');
   const harmless = /^(active|undersized|degraded|remapped|forced_recovery|forced_backfill|scrubbing|deep|snaptrim|snaptrim_wait)$/;
-  const recoveryStates = /^(recovering|recovery_wait|backfilling|backfill_wait)$/;
+  const recoveryStates = /^(recovering|recovery_wait|backfilling|backfill_wait|peering|activating)$/;
   return parts.some((part) => recoveryStates.test(part)) && parts.every((part) => recoveryStates.test(part) || harmless.test(part));
+}
+
+/** A placement group that the balancer or the autoscaler moves keeps all its copies on the old OSDs until the new ones are complete. */
+function isRebalancingPgState(state: string): boolean {
+  return /^active\+remapped\+(backfilling|backfill_wait)$/.test(state);
 }

@@ -1,0 +1,307 @@
+/**
+ * Decides whether Ceph allows the planned work on the nodes. The same decision is made at the start of a run, before each node, and before
+ * each reboot or daemon restart. `ceph osd ok-to-stop` still has the last word before an OSD stops.
+ */
+import {
+  codesClearedByPatching,
+  failoverBlockingFlags,
+  harmlessCephCodes,
+  harmlessCephFlags,
+  insecureKeyCodes,
+  ioStoppingFlags,
+  recoveryBlockingFlags,
+  stalledIoCodes,
+  uncleanPgCodes,
+} from '../model/cluster/ceph-health-codes.ts';
+import type { CephFacts, PresentCephFacts } from '../model/cluster/ceph.ts';
+import type { TaskFacts } from '../model/cluster/node.ts';
+import type { QueryResult } from '../model/query-result.ts';
+import type { Finding } from '../model/run/finding.ts';
+import { formatList, formatShortList, pluralize } from '../model/text/format.ts';
+import { listCephRedundancyProblems, type CephProblem, type CephWork } from './ceph-redundancy.ts';
+
+export interface CephJudgementRequest {
+  readonly ceph: QueryResult<CephFacts>;
+  readonly nodes: readonly PlannedNodeWork[];
+  /** The health codes in `harmless_ceph_checks`. */
+  readonly acceptedCodes: readonly string[];
+  /** The CRUSH buckets and OSDs (`osd.3`) on which the run itself has set `noout`. */
+  readonly ownNoout: readonly string[];
+  /** The running guests that would hang without CephFS, by their titles. */
+  readonly cephFsGuests: readonly string[];
+  /** The tasks that are running on any node of the cluster. */
+  readonly tasks: readonly TaskFacts[];
+  /**
+   * At the `start`, a recovery is only a warning, because the run waits for it later. In the `last-check`, the node is drained and has
+   * `noout`, so rebalancing that has begun since then no longer delays it.
+   */
+  readonly moment: 'start' | 'before-node' | 'last-check';
+}
+
+export interface PlannedNodeWork {
+  readonly name: string;
+  readonly work: readonly CephWork[];
+  /** The major version of the node's Ceph packages, if its daemons have not been restarted since those were installed. */
+  readonly majorVersionAfterRestart?: number | undefined;
+}
+
+export type CephFinding = Omit<Finding, 'check'>;
+
+/** The order comes from Ceph's release notes. */
+export const cephReleaseUpgradeSteps =
+  'set noout; install the packages on all nodes; restart all monitors until ceph mon dump shows the new min_mon_release; ' +
+  'restart the managers, then the OSDs host by host, then the metadata servers with max_mds set to 1; ' +
+  'run ceph osd require-osd-release, which cannot be undone; unset noout';
+
+/** Returns the findings about Ceph. A problem blocks only if it endangers the planned work, and is a warning otherwise. */
+export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[] {
+  const { ceph, nodes, moment } = request;
+  if (!ceph.known) return [buildUnknownHealthFinding(ceph.why)];
+  const facts = ceph.value;
+  if (facts.kind === 'absent') return facts.externalFailure === undefined ? [] : [buildExternalCephFinding(facts.externalFailure)];
+  if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(facts.health))
+    return [buildUnknownHealthFinding(`unrecognised health status: ${facts.health}`)];
+
+  const toFinding = ({ endangers, ...problem }: CephProblem, subject: string, affected: readonly PlannedNodeWork[]): CephFinding => {
+    const isEndangered = affected.some(({ work }) => work.some((kind) => endangers.includes(kind)));
+    return { severity: isEndangered ? 'blocker' : 'warning', subject, ...problem };
+  };
+  const restarts = request.tasks.filter(isCephRestartTask).map(describeRestartTask);
+  const recovery = moment === 'last-check' && facts.isOnlyRebalancing === true ? undefined : findUncleanPlacementGroups(facts);
+  const clusterProblems = [
+    ...restarts,
+    ...listDownOsds(facts),
+    ...listMissingManager(facts),
+    ...listHealthCodeProblems(facts, request.acceptedCodes),
+    ...listFlagProblems(facts, request),
+    ...listUnfinishedReleaseUpgrade(facts, nodes),
+  ];
+  // Daemons are expected to be down during a rolling restart, so the run waits for its end before it judges them.
+  const findings = clusterProblems.map((problem) =>
+    toFinding(restarts.length > 0 ? { ...problem, passes: true } : problem, 'cluster', nodes),
+  );
+  if (recovery !== undefined) {
+    const isAwaitedLater = moment === 'start' && recovery.passes === true;
+    const finding = toFinding(restarts.length > 0 ? { ...recovery, passes: true } : recovery, 'cluster', nodes);
+    findings.push(isAwaitedLater ? deferUntilFirstNode(finding) : finding);
+  }
+  return [
+    ...findings,
+    ...nodes.flatMap((node) =>
+      listCephRedundancyProblems(node, facts, request.cephFsGuests).map((problem) => toFinding(problem, node.name, [node])),
+    ),
+  ];
+}
+
+/**
+ * Describes the placement groups that are not clean, or returns `undefined` if there are none. `passes` is set if Ceph heals them by
+ * itself. The waits after a reboot and after a daemon restart use this too.
+ */
+export function findUncleanPlacementGroups({
+  unsettledPgs,
+  heals,
+  checks,
+  flags = [],
+}: Pick<PresentCephFacts, 'unsettledPgs' | 'heals' | 'checks' | 'flags'>): CephProblem | undefined {
+  if (unsettledPgs === 0) return undefined;
+  const groups = `${pluralize(unsettledPgs, 'placement group')} ${unsettledPgs === 1 ? 'is' : 'are'} not active+clean`;
+  const brake = flags.find((flag) => recoveryBlockingFlags.includes(flag));
+  const problem = { what: 'Ceph is not clean', seen: groups, endangers: ['stop-osds'] } as const;
+  if (brake !== undefined) return { ...problem, next: `let Ceph finish moving data: ceph osd unset ${brake}` };
+  // Peering counts as healing, but Ceph raises PG_AVAILABILITY if it is stuck.
+  if (heals !== true || checks.includes('PG_AVAILABILITY'))
+    return { ...problem, next: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
+  return { ...problem, what: 'Ceph is rebalancing or recovering', next: 'no action needed; to follow the progress: ceph -s', passes: true };
+}
+
+/**
+ * Returns whether the task stops or restarts Ceph daemons. Proxmox VE names its rolling restarts `cluster-osd` or `pve1-osd`, and the
+ * tasks for single services `osd.3`, `ceph` or `ceph.target`.
+ */
+export function isCephRestartTask({ type, id, node }: Pick<TaskFacts, 'type' | 'id' | 'node'>): boolean {
+  if (type !== 'srvrestart' && type !== 'srvstop') return false;
+  return id === `${node}-osd` || /^(cluster-(mon|mgr|osd|mds)|(ceph|mon|mgr|osd|mds)(\..+)?)$/.test(id);
+}
+
+const anyDaemonStop: readonly CephWork[] = ['stop-daemons'];
+const anyDisruption: readonly CephWork[] = ['move-guests', 'stop-daemons'];
+
+function buildUnknownHealthFinding(why: string): CephFinding {
+  const next = 'run ceph -s on this node; when it shows the monitors in quorum: proxroll check';
+  return { severity: 'unknown', subject: 'cluster', what: 'the health of Ceph is unknown', seen: why, next };
+}
+
+function buildExternalCephFinding(why: string): CephFinding {
+  const what = 'the health of the external Ceph in /etc/pve/ceph.conf is not checked';
+  return { severity: 'info', subject: 'cluster', what, seen: `no node can run Ceph daemons, and the query failed: ${why}`, next: '' };
+}
+
+/** Turns a blocker that clears by itself into a warning. It keeps `passes` only if the run will really have to wait. */
+function deferUntilFirstNode({ passes, ...finding }: CephFinding): CephFinding {
+  if (finding.severity === 'warning') return finding;
+  return { ...finding, severity: 'warning', next: 'no action needed; the run waits for Ceph before it stops an OSD', passes: true };
+}
+
+function describeRestartTask({ node, user, upid }: TaskFacts): CephProblem {
+  return {
+    what: `a task on ${node} is restarting or stopping Ceph daemons`,
+    seen: `started by ${user}; ${upid}`,
+    next: 'wait for the task to finish',
+    endangers: anyDaemonStop,
+    passes: true,
+  };
+}
+
+/** An OSD that is down and out does not count, because Ceph no longer keeps data on it. */
+function listDownOsds({ osdStates, osds, osdsUp }: PresentCephFacts): readonly CephProblem[] {
+  const down = osdStates?.flatMap(({ id, isUp, isIn }) => (isIn && !isUp ? [`osd.${id}`] : []));
+  const count = down?.length ?? osds - osdsUp;
+  if (count === 0) return [];
+  return [
+    {
+      what: `${pluralize(count, 'OSD')} of Ceph ${count === 1 ? 'is' : 'are'} down`,
+      seen: down === undefined ? `${osdsUp} of ${osds} are up` : formatShortList(down),
+      next: 'start each OSD that is down, or mark it out if its disk has failed (ceph osd out ID); then wait until Ceph is clean',
+      endangers: ['stop-osds'],
+    },
+  ];
+}
+
+function listMissingManager({ managers }: PresentCephFacts): readonly CephProblem[] {
+  if (managers?.active !== '') return [];
+  return [
+    {
+      what: 'Ceph has no active manager',
+      seen: 'without one, the reported state of the placement groups is outdated',
+      next: 'on a node with a manager: systemctl restart ceph-mgr.target',
+      endangers: anyDaemonStop,
+    },
+  ];
+}
+
+function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly string[]): readonly CephProblem[] {
+  const { health, checks } = ceph;
+  // If Ceph does not say which codes are errors, any of them may be.
+  const errors = ceph.errors ?? (health === 'HEALTH_ERR' ? checks : []);
+  const keyCodes = checks.filter((code) => insecureKeyCodes.includes(code));
+  const relevant = checks.filter((code) => !keyCodes.includes(code) && !codesClearedByPatching.includes(code));
+  const unaccepted = relevant.filter((code) => !acceptedCodes.includes(code));
+  const blockingErrors = health === 'HEALTH_ERR' && checks.length === 0 ? [health] : unaccepted.filter((code) => errors.includes(code));
+  const warnings = unaccepted.filter(
+    (code) => !errors.includes(code) && !harmlessCephCodes.includes(code) && !isJudgedDirectly(code, ceph),
+  );
+  const next = 'see ceph health detail and fix the cause; if it is harmless, add the code to harmless_ceph_checks';
+  return [
+    ...reportIfAny(blockingErrors, { what: 'Ceph reports an error', next, endangers: anyDisruption }),
+    ...reportIfAny(warnings, {
+      what: 'Ceph has a health warning that may make a reboot unsafe',
+      next,
+      endangers: warnings.some((code) => stalledIoCodes.includes(code)) ? anyDisruption : anyDaemonStop,
+    }),
+    ...reportIfAny(
+      relevant.filter((code) => acceptedCodes.includes(code) && errors.includes(code)),
+      {
+        what: 'Ceph reports an error that harmless_ceph_checks accepts',
+        next: 'remove the code from harmless_ceph_checks once its cause is fixed',
+        endangers: [],
+      },
+    ),
+    ...reportIfAny(
+      keyCodes.filter((code) => !acceptedCodes.includes(code)),
+      {
+        what: 'Ceph uses or allows an insecure key type',
+        next: 'proxroll never rotates keys: once all daemons and clients are updated, rotate them as the Proxmox VE documentation describes',
+        endangers: [],
+      },
+    ),
+  ];
+}
+
+/** Returns whether the code only summarises a fact that is judged on its own, which also works while the code is muted. */
+function isJudgedDirectly(code: string, ceph: PresentCephFacts): boolean {
+  if (code === 'OSDMAP_FLAGS') return ceph.flags !== undefined;
+  if (code === 'OSD_FLAGS') return ceph.groupFlags !== undefined;
+  if (code === 'MGR_DOWN') return listMissingManager(ceph).length > 0;
+  if (code === 'OSD_DOWN' || code === 'OSD_HOST_DOWN') return listDownOsds(ceph).length > 0;
+  return uncleanPgCodes.includes(code) && ceph.unsettledPgs > 0;
+}
+
+function reportIfAny(codes: readonly string[], problem: Omit<CephProblem, 'seen'>): readonly CephProblem[] {
+  return codes.length === 0 ? [] : [{ ...problem, seen: formatList(codes) }];
+}
+
+interface SetFlag {
+  readonly flag: string;
+  readonly label: string;
+  readonly unsetCommand: string;
+  /** True if the administrator has accepted the health code that Ceph raises for the flag. */
+  readonly isAccepted: boolean;
+}
+
+function listFlagProblems(ceph: PresentCephFacts, request: CephJudgementRequest): readonly CephProblem[] {
+  const all = listForeignFlags(ceph, request);
+  const stoppingIo = all.filter(({ flag }) => ioStoppingFlags.includes(flag));
+  const others = all.filter((set) => !stoppingIo.includes(set));
+  const harmless = others.filter(
+    ({ flag, isAccepted }) => harmlessCephFlags.includes(flag) || (isAccepted && !failoverBlockingFlags.includes(flag)),
+  );
+  const report = (flags: readonly SetFlag[], what: string, advice: string, endangers: readonly CephWork[]) => {
+    const commands = [...new Set(flags.map(({ unsetCommand }) => unsetCommand))];
+    return reportIfAny(
+      flags.map(({ label }) => label),
+      { what, next: `${advice}: ${commands.join('; ')}`, endangers },
+    );
+  };
+  return [
+    ...report(stoppingIo, 'a Ceph flag stops client I/O', 'find out why it was set, then', anyDisruption),
+    ...report(
+      others.filter((set) => !harmless.includes(set)),
+      'a Ceph flag makes it unsafe to stop an OSD',
+      'find out why it was set, then',
+      ['stop-osds'],
+    ),
+    ...report(harmless, 'Ceph has flags that proxroll did not set and will not unset', 'if they are no longer needed', []),
+  ];
+}
+
+/** Lists the flags of the OSD map, except the run's own and those of OSDs that are down and out. */
+function listForeignFlags(
+  { flags = [], groupFlags = {}, osdStates = [] }: PresentCephFacts,
+  { acceptedCodes, ownNoout }: CephJudgementRequest,
+): readonly SetFlag[] {
+  const isRetired = (target: string) => osdStates.some(({ id, isUp, isIn }) => target === `osd.${id}` && !isUp && !isIn);
+  const clusterWide = flags.map((flag) => ({
+    flag,
+    label: flag,
+    unsetCommand: `ceph osd unset ${flag.startsWith('pause') ? 'pause' : flag}`,
+    isAccepted: acceptedCodes.includes('OSDMAP_FLAGS'),
+  }));
+  const onGroups = Object.entries(groupFlags).flatMap(([target, set]) =>
+    set
+      .filter((flag) => !isRetired(target) && !(flag === 'noout' && ownNoout.includes(target)))
+      .map((flag) => ({
+        flag,
+        label: `${flag} on ${target}`,
+        unsetCommand: `ceph osd unset-group ${flag} ${target}`,
+        isAccepted: acceptedCodes.includes('OSD_FLAGS'),
+      })),
+  );
+  return [...clusterWide, ...onGroups];
+}
+
+/** If someone has installed a new release by hand, a reboot would start its OSDs before all monitors run it. */
+function listUnfinishedReleaseUpgrade({ release }: PresentCephFacts, nodes: readonly PlannedNodeWork[]): readonly CephProblem[] {
+  if (release === undefined) return [];
+  // Ceph names its releases alphabetically, so that Reef is version 18 and Squid is version 19.
+  const major = release.charCodeAt(0) - 'a'.charCodeAt(0) + 1;
+  const ahead = nodes.filter(({ majorVersionAfterRestart = major }) => majorVersionAfterRestart > major).map(({ name }) => name);
+  if (ahead.length === 0) return [];
+  return [
+    {
+      what: 'an upgrade to a new Ceph release is unfinished',
+      seen: `the cluster is at ${release}, but a restart would start a newer release on ${formatList(ahead)}`,
+      next: `finish the upgrade manually, in this order: ${cephReleaseUpgradeSteps}`,
+      endangers: anyDaemonStop,
+    },
+  ];
+}

@@ -1,0 +1,9 @@
+intent: A manual run must wait for rebalancing instead of being refused
+world: three-nodes
+due: [pve2]
+nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2, 3] } }
+ceph: { rebalancing-time: 20m }
+expect:
+  run: finished
+  noout: false
+  nodes: { pve2: { reboots: 1, packages-pending: 0 } }
