@@ -290,8 +290,9 @@ function listForeignFlags(
 }
 
 /** If someone has installed a new release by hand, a reboot would start its OSDs before all monitors run it. */
-function listUnfinishedReleaseUpgrade({ release }: PresentCephFacts, nodes: readonly PlannedNodeWork[]): readonly CephProblem[] {
-  if (release === undefined) return [];
+function listUnfinishedReleaseUpgrade({ release, checks }: PresentCephFacts, nodes: readonly PlannedNodeWork[]): readonly CephProblem[] {
+  // OSD_UPGRADE_FINISHED means that all OSDs already run the new release, and only `require-osd-release` is missing.
+  if (release === undefined || checks.includes('OSD_UPGRADE_FINISHED')) return [];
   // Ceph names its releases alphabetically, so that Reef is version 18 and Squid is version 19.
   const major = release.charCodeAt(0) - 'a'.charCodeAt(0) + 1;
   const ahead = nodes.filter(({ majorVersionAfterRestart = major }) => majorVersionAfterRestart > major).map(({ name }) => name);

@@ -161,6 +161,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<PresentCephFacts>, Req
     `blocker, passes: ${onePg}`,
   ],
   'another task': [{}, { tasks: [{ ...task, type: 'vzdump' }] }],
+  'a release upgrade that only lacks require-osd-release': [warning('OSD_UPGRADE_FINISHED'), newRelease],
   'an update within the release': [{}, { nodes: [{ name: 'pve2', work: reboot, majorVersionAfterRestart: 18 }] }],
 };
 for (const [what, [facts, request, ...expected]] of Object.entries(verdicts))

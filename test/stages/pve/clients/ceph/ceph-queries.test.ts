@@ -228,3 +228,20 @@ test('noout is set for one host and not for all', async () => {
     ['ceph -c /etc/pve/ceph.conf osd set-group noout pve2', 'ceph -c /etc/pve/ceph.conf osd unset-group noout pve2'],
   );
 });
+
+const pgStates: readonly (readonly [state: string, heals: boolean, isOnlyRebalancing: boolean])[] = [
+  ['active+remapped+backfilling', true, true],
+  ['active+remapped+backfill_wait', true, true],
+  ['active+undersized+degraded+remapped+backfilling', true, false],
+  ['remapped+peering', true, false],
+  ['activating', true, false],
+  ['active+remapped+backfill_wait+backfill_toofull', false, false],
+  ['stale+peering', false, false],
+  ['active+clean+remapped', false, false],
+];
+for (const [state, ...expected] of pgStates)
+  test(`classifies a placement group that is ${state}`, () => {
+    const pgmap = { num_pgs: 1, pgs_by_state: [{ state_name: state, count: 1 }] };
+    const { heals = false, isOnlyRebalancing = false } = parsed(cephStatusQuery, JSON.stringify({ ...status, pgmap }));
+    assert.deepEqual([heals, isOnlyRebalancing], expected);
+  });
