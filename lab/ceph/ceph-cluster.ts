@@ -41,6 +41,7 @@ export async function startCephCluster(labRun: LabRun): Promise<LabCluster> {
   const createDaemons = (daemons: readonly CephDaemon[]) =>
     Promise.all(daemons.map((daemon) => runScript(cluster, daemon.node, formatCreateDaemonScript(daemon))));
   await createDaemons(cephDaemons.filter(({ type }) => type === 'mon'));
+  await runScript(cluster, 'pve1', createManagerPoolScript);
   await createDaemons(cephDaemons.filter(({ type }) => type !== 'mon'));
   await runScript(cluster, 'pve1', createPoolsScript);
   await waitForHealthyCeph(cluster);
@@ -154,6 +155,10 @@ ${initialize}
 chown -R ceph: ${folder} /var/log/ceph
 systemctl enable --now ceph-${type}.target ${getDaemonUnit(daemon)}`;
 }
+
+/** A new manager creates this pool itself, but it may restart halfway through and leave a permanent health warning. */
+const createManagerPoolScript = `ceph osd pool create .mgr 1 --autoscale-mode off --yes-i-really-mean-it
+ceph osd pool application enable .mgr mgr`;
 
 /** The autoscaler is off, because it would move data at random moments of a measurement. */
 const createPoolsScript = `for pool in guests cephfs_data cephfs_metadata; do ceph osd pool create $pool 16 --autoscale-mode off; done
