@@ -18,10 +18,15 @@ export interface SimCephDaemon {
   isBroken: boolean;
   /** True if systemd starts the daemon again once it has stopped. */
   isRestarting: boolean;
+  /** The starts that count towards the unit's start limit. A boot and `systemctl reset-failed` clear them. */
+  recentStartsMs: readonly number[];
 }
 
 const stopMs = 2000;
-const startMs = 5000;
+const startMs = 4000;
+/** Ceph's units refuse to start more often than this within `startLimitIntervalMs`. */
+const startLimits: Readonly<Record<CephDaemonType, number>> = { mon: 5, mgr: 3, osd: 3, mds: 3 };
+const startLimitIntervalMs = 30 * 60_000;
 /** The time that a standby metadata server needs to take over a file system. */
 const mdsTakeoverMs = 4000;
 
@@ -55,6 +60,7 @@ export class SimCephDaemons {
           pid: isBroken ? 0 : this.#nextPid(),
           upFromMs: 0,
           isRestarting: false,
+          recentStartsMs: [],
         } as const;
         return { type, id, node, unit: `ceph-${type}@${id}.service`, isBroken, isOutdated, ...process };
       }),
@@ -66,7 +72,11 @@ export class SimCephDaemons {
       if (event.type === 'package.changed')
         for (const daemon of this.on(event.node)) if (event.name === `ceph-${daemon.type}`) daemon.isOutdated = true;
       if (event.type === 'node.down') for (const daemon of this.on(event.node)) this.#endProcess(daemon);
-      if (event.type === 'node.up') for (const daemon of this.on(event.node)) this.#startProcess(daemon, 0);
+      if (event.type === 'node.up')
+        for (const daemon of this.on(event.node)) {
+          daemon.recentStartsMs = [];
+          this.#startProcess(daemon, 0);
+        }
     });
   }
 
@@ -138,7 +148,10 @@ export class SimCephDaemons {
   #startProcess(daemon: SimCephDaemon, afterMs: number): void {
     const isOut = daemon.type === 'osd' && this.#world.spec.ceph?.outOsds?.includes(Number(daemon.id)) === true;
     if (daemon.isBroken) return void (daemon.state = isOut ? 'inactive' : 'failed');
-    Object.assign(daemon, { state: 'active', pid: this.#nextPid(), isOutdated: false, upFromMs: this.#world.timers.now() + afterMs });
+    const nowMs = this.#world.timers.now();
+    daemon.recentStartsMs = [...daemon.recentStartsMs.filter((atMs) => nowMs - atMs < startLimitIntervalMs), nowMs];
+    if (daemon.recentStartsMs.length > startLimits[daemon.type]) return void (daemon.state = 'failed');
+    Object.assign(daemon, { state: 'active', pid: this.#nextPid(), isOutdated: false, upFromMs: nowMs + afterMs });
     if (daemon.type === 'osd' && afterMs > 0) this.lastOsdStartMs = daemon.upFromMs;
   }
 

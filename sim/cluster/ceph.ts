@@ -8,6 +8,9 @@ import { SimCephDaemons, type SimCephDaemon } from './ceph-daemons.ts';
 const placementGroupCount = 128;
 export const defaultCephRecoveryMs = 20_000;
 
+/** The real placement group states followed the OSD map with a delay of up to this long. */
+const pgReportDelayMs = 7000;
+
 export class SimCeph {
   readonly present: boolean;
   readonly daemons: SimCephDaemons;
@@ -17,6 +20,8 @@ export class SimCeph {
   readonly checks: Map<string, { severity: string; message: string }>;
   /** The balancer moves a placement group until this time. Health stays OK meanwhile. */
   rebalancesUntilMs: number;
+  /** Until this time, `ceph -s` does not show that placement groups have become degraded. */
+  #pgReportStaleUntilMs = 0;
   readonly #world: SimHosts;
   readonly #pools: readonly { readonly name: string; readonly size: number; readonly minSize: number; readonly erasureCoded?: boolean }[];
 
@@ -58,11 +63,9 @@ export class SimCeph {
   /** Returns the output of `ceph -s -f json`. */
   status(): Record<string, unknown> {
     const osds = this.daemons.ofType('osd');
-    const { healingMs = defaultCephRecoveryMs } = this.#world.spec.ceph ?? {};
     const nowMs = this.#world.timers.now();
-    const lastReturnMs = Math.max(this.daemons.lastOsdStartMs, ...this.hosts.map(({ metricsFromMs }) => metricsFromMs));
     const isOsdMissing = this.#listMissingOsds().length > 0;
-    const isDegraded = isOsdMissing || nowMs - lastReturnMs < healingMs;
+    const isDegraded = this.#isDegraded && nowMs >= this.#pgReportStaleUntilMs;
     const checks = this.#buildHealthChecks(isDegraded);
     const severities = Object.values(checks).flatMap(({ severity, muted }) => (muted ? [] : [severity]));
     const status = severities.includes('HEALTH_ERR') ? 'HEALTH_ERR' : severities.length > 0 ? 'HEALTH_WARN' : 'HEALTH_OK';
@@ -94,6 +97,11 @@ export class SimCeph {
         'up:standby': standbys.length,
       },
     };
+  }
+
+  /** Call this before OSDs stop. Clean placement groups are still reported as clean for a while, even after a quick restart. */
+  delayPgReport(): void {
+    if (!this.#isDegraded) this.#pgReportStaleUntilMs = this.#world.timers.now() + pgReportDelayMs;
   }
 
   /** Returns the output of `ceph mgr stat -f json`. */
@@ -215,6 +223,12 @@ export class SimCeph {
     else this.nooutHosts.delete(target);
     this.#world.log.record({ type: 'ceph.noout', host: host.name, on, ...(target === host.name ? {} : { target }) });
     return true;
+  }
+
+  get #isDegraded(): boolean {
+    const { healingMs = defaultCephRecoveryMs } = this.#world.spec.ceph ?? {};
+    const lastReturnMs = Math.max(this.daemons.lastOsdStartMs, ...this.hosts.map(({ metricsFromMs }) => metricsFromMs));
+    return this.#listMissingOsds().length > 0 || this.#world.timers.now() - lastReturnMs < healingMs;
   }
 
   get #hasCephFs(): boolean {

@@ -19,7 +19,10 @@ export function simulateCephSystemctl(process: SimProcess, verb: string, units: 
       return 0;
     }
     case 'reset-failed':
-      for (const daemon of selected) if (daemon.state === 'failed') daemon.state = 'inactive';
+      for (const daemon of selected) {
+        daemon.recentStartsMs = [];
+        if (daemon.state === 'failed') daemon.state = 'inactive';
+      }
       return 0;
     case 'start':
     case 'restart':
@@ -27,6 +30,7 @@ export function simulateCephSystemctl(process: SimProcess, verb: string, units: 
       if (verb !== 'stop' && node.power === 'stopping')
         return process.fail(4, `Failed to ${verb} ${units[0] ?? ''}: Transaction for ${units[0] ?? ''}/${verb} is destructive.`);
       const unsafe = world.ceph.findReasonNotToStop(selected);
+      if (verb !== 'start' && selected.some(({ type }) => type === 'osd')) world.ceph.delayPgReport();
       for (const daemon of selected)
         if (verb === 'start') daemons.start(daemon);
         else daemons.stop(daemon, verb === 'restart', unsafe);
