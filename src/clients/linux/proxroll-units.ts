@@ -89,15 +89,21 @@ export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
 );
 
 /**
- * Enables the web UI, unless it is already enabled. When the web UI starts, it gains read access to the files of earlier runs.
+ * Enables the web UI, unless it is already enabled. When the web UI starts, it gains read access to the files of earlier runs. A running
+ * server is stopped, because it reads the node's certificate only at its start; the next request starts it again.
  *
  * @throws CommandFailedError if its port is in use.
  */
 export async function enableWebUi(hostShell: HostShell): Promise<void> {
+  await stopWebServer(hostShell);
   await runCommandOrThrow(
     hostShell,
     mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'enable', '--quiet', '--now', ...webUiSockets),
   );
+}
+
+async function stopWebServer(hostShell: HostShell): Promise<void> {
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
 }
 
 /** Stops the web UI and revokes its read access to the state folder. This has no effect if it is already disabled. */
@@ -106,7 +112,7 @@ export async function disableWebUi(hostShell: HostShell): Promise<void> {
     hostShell,
     mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'disable', '--quiet', '--now', ...webUiSockets),
   );
-  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
+  await stopWebServer(hostShell);
   const sharedFiles = ['/var/lib/proxroll', '-group', 'proxroll-page'] as const;
   await runCommandOrThrow(
     hostShell,

@@ -64,6 +64,13 @@ test('enables the page with its address, Notes line and firewall rule, and disab
   assert.deepEqual(JSON.parse((await calls('--json')).out), { on: false });
 });
 
+test('restarts a running server, so that it serves the current certificate', async () => {
+  const { calls, typed } = await node({ [here]: page });
+  await calls('on');
+  await calls('on');
+  assert.deepEqual(typed.slice(2), ['systemctl stop', 'systemctl enable']);
+});
+
 for (const [source, ipsets, localnet] of [
   ['10.0.0.0/24', '[{"name":"backup"}]', 'using detected local_network: 10.0.0.0/24'],
   ['2001:db8::/64', '[]', 'using user defined local_network: 2001:db8::/64'],
@@ -92,5 +99,5 @@ for (const [what, services, refusal, output] of [
     const { err, exit } = await calls('on');
     assert.equal(exit, 2);
     assert.match(err, output);
-    assert.deepEqual(typed, ['systemctl enable', 'systemctl disable', 'systemctl stop', 'find /var/lib/proxroll']);
+    assert.deepEqual(typed, ['systemctl stop', 'systemctl enable', 'systemctl disable', 'systemctl stop', 'find /var/lib/proxroll']);
   });
