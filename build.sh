@@ -119,7 +119,7 @@ check_package() {
     print_line 'built twice, byte for byte the same'
 }
 
-check_types() { node_modules/.bin/tsc --noEmit; }
+check_types() { node_modules/.bin/tsc --noEmit && node_modules/.bin/tsc -p src/web/browser; }
 
 check_style() {
   local status=0

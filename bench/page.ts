@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { getJournalPath } from '../src/engine/journal/journal.ts';
+import { inlineWebAssets } from '../src/web/bundle-assets.mjs';
 import { createSelfSignedCertificate } from '../test/certificate.ts';
 import { startFakeProxmoxLogin, createTicket } from '../test/web/fake-proxmox-login.ts';
 import { readServiceMemorySettings } from './build-outputs.ts';
@@ -111,6 +112,7 @@ async function bundlePageServer(folder: string): Promise<string> {
     target: 'node18.19',
     external: ['cpu-features', '*.node'],
     banner: { js: `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);` },
+    plugins: [inlineWebAssets],
     minifySyntax: true,
     minifyWhitespace: true,
     charset: 'ascii',

@@ -185,8 +185,8 @@ const ambientAccessFiles: readonly RegExp[] = [
   /^src\/adapters\//,
   /^sim\/runtime\/virtual-clock\.ts$/,
   /^sim\/runtime\/timers\.ts$/,
-  // This script runs in the browser.
-  /^src\/web\/views\/browser-script\.ts$/,
+  // This code runs in the browser.
+  /^src\/web\/browser\//,
 ];
 const ambient: readonly [name: string, pattern: RegExp][] = [
   ['Date.now()', /\bDate\.now\b/],

@@ -1,6 +1,6 @@
 /**
  * The `page` proof approves a plan in the browser, lets the timer execute it, and pauses and resumes the run there. The page
- * must come back by itself after its node reboots. The process that faces the network may read only runs and plans, and may
+ * must come back by itself after its node reboots. The process that faces the network may read only runs, plans and the inventory, and may
  * write nothing.
  */
 import { readFile, writeFile } from 'node:fs/promises';
@@ -35,6 +35,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
   await anna.press('/', 'look');
   const approved = await anna.press('/plan', 'approve', 180_000);
+  const overview = (await anna.open('/')) ?? 'no answer';
   const partialPlan = await pollUntil('the plan for an account with one node', 60_000, () =>
     createPageVisitor(getFirstNodeAddress(cluster), 'bob@pve').open('/plan'),
   );
@@ -73,16 +74,20 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const findMismatch = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
     createVerdict(
-      'the network-facing service can only read runs and plans, and cannot write',
-      findMismatch(sandboxAccess, /^reads runs; 9 refused; 0 open$/),
+      'the network-facing service can only read runs, plans and the inventory, and cannot write',
+      findMismatch(sandboxAccess, /^reads runs; 10 refused; 0 open$/),
     ),
     createVerdict(
       'the sandboxed root process sets and ends a hold',
       findMismatch(holds, /^The cluster is on hold: no scheduled run will start .*; The hold on the cluster was released/),
     ),
+    createVerdict(
+      'a check for updates fills the machine table',
+      findMismatch(overview, /needs? attention[^]*href="\/machines\/node\/pve1"/),
+    ),
     createVerdict('an account with one node sees only that node, and cannot start', [
       ...findMismatch(partialPlan, /<b>pve1<\/b>/),
-      ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),
+      ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|id="do-/g) ?? []),
     ]),
     createVerdict('a plan was approved on the page', findMismatch(approved, /The plan is approved/)),
     createVerdict('the timer ran the approved plan', findMismatch(log, /began on pve1 .* by the timer/)),
@@ -95,7 +100,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
           ]),
         ]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    createVerdict('the page reconnected after its node rebooted, and shows the result', findMismatch(last, /finished|patched/)),
+    createVerdict('the page reconnected after its node rebooted, and shows the result', findMismatch(last, /Last run: \d+ nodes? patched/)),
     createVerdict('turning the page off leaves nothing listening', left === 'inactive' ? [] : [left]),
   ];
   printSection(
@@ -117,7 +122,7 @@ async function installFakePvedaemon(cluster: LabCluster, root: string): Promise<
   // The guests are read for each request, because /etc/pve may be mounted later than this starts.
   const start = `import { existsSync, readFileSync } from 'node:fs';
 const readIds = () => (existsSync('/etc/pve/.vmlist') ? JSON.parse(readFileSync('/etc/pve/.vmlist', 'utf8')).ids : undefined) ?? {};
-await proxmoxLogin({
+await startFakeProxmoxLogin({
   accounts: { 'anna@pam': { '/': administrator }, 'bob@pve': { '/nodes/pve1': administrator } },
   get guests() { return Object.keys(readIds()).map((vmid) => ({ vmid: Number(vmid) })); },
   port: 85,
@@ -140,7 +145,7 @@ inside ls /var/lib/proxroll/runs >/dev/null && echo 'reads runs'
 refused=0; open=0
 try() { if inside "$@" >/dev/null; then open=$((open + 1)); echo "open: $*"; else refused=$((refused + 1)); fi; }
 try cat /var/lib/proxroll/ssh/id; try cat /var/lib/proxroll/request.env; try cat /etc/proxroll/config.yaml; try cat /root/.ssh/id_rsa
-try cat /etc/pve/local/pve-ssl.key; try ls /etc/pve/priv; try touch /var/lib/proxroll/runs/new; try touch /var/lib/proxroll/plans/new; try systemctl start proxroll.service
+try cat /etc/pve/local/pve-ssl.key; try ls /etc/pve/priv; try touch /var/lib/proxroll/runs/new; try touch /var/lib/proxroll/plans/new; try touch /var/lib/proxroll/inventory/new; try systemctl start proxroll.service
 rm -r /var/lib/proxroll/ssh /var/lib/proxroll/request.env
 echo "$refused refused"; echo "$open open"`;
 

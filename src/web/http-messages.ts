@@ -3,6 +3,8 @@
 export interface WebUiRequest {
   readonly method: string;
   readonly path: string;
+  /** The part of the URL after the question mark. */
+  readonly query?: string;
   /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
@@ -10,8 +12,14 @@ export interface WebUiRequest {
   readonly from: string;
 }
 
+export interface WebUiTextResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
 export type WebUiResponse =
-  | { readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly body: string }
+  | WebUiTextResponse
   /** A live response streams server-sent events until the browser disconnects. */
   | { readonly live: (send: (event: string, data: string) => void, gone: AbortSignal) => Promise<void> };
 
@@ -25,6 +33,6 @@ export const httpSecurityHeaders: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
 };
 
-export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): WebUiResponse {
+export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): WebUiTextResponse {
   return { status, headers: { ...httpSecurityHeaders, 'content-type': 'text/html; charset=utf-8', ...headers }, body };
 }

@@ -1,5 +1,6 @@
 /** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
+import { lastStartSchema } from '../engine/lifecycle/last-start.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -17,7 +18,7 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('resources') }),
   /** Reads data that only root can read, such as which nodes are on hold and which plan is approved. */
   z.strictObject({ wish: z.literal('facts') }),
-  /** Queries the cluster and makes a new plan. */
+  /** Checks every machine for updates and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
   z.strictObject({ wish: z.literal('pause'), run }),
   z.strictObject({ wish: z.literal('resume'), run, pausedAtMs, ignoreWindows }),
@@ -54,6 +55,11 @@ export function parseWebUiActionRequest(line: string): WebUiActionRequest | unde
 const factsSchema = z.strictObject({
   /** A one-line description of each active hold. A hold keeps proxroll from patching a node or the whole cluster. */
   holds: z.array(z.string()),
+  isClusterOnHold: z.boolean().optional(),
+  /** True if the timer only runs approved plans. */
+  requiresApproval: z.boolean().optional(),
+  /** The last attempt to start a run, if it was refused or is still waiting. */
+  lastStart: lastStartSchema.optional(),
   /** The digest of the plan that is approved for scheduled runs, and who approved it. */
   approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
   nextRunAtMs: z.number().optional(),

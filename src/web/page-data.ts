@@ -1,79 +1,127 @@
-/** Reads the runs and plans that the web page shows from this node's state directory. */
+/** Reads the runs, plans and inventory that the web UI shows from this node's state directory. */
+import type { Inventory } from '../model/inventory/inventory.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import { emptyPackageSet } from '../model/packages/package-set.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
+import type { QueryResult } from '../model/query-result.ts';
 import type { StateStore } from '../ports/store.ts';
+import { readInventory, readInventoryChangeMarker } from '../engine/inventory/inventory-file.ts';
 import { readStepProgress } from '../engine/journal/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
+import { createJournalReducer } from '../engine/journal/run-state-reducer.ts';
 import { listRuns, readEarlierRuns } from '../engine/journal/stored-runs.ts';
 import { readNewestFullPlan, type SavedPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
+import { formatRunLogLines, type RunLogLine } from '../logging/run-log.ts';
+import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
+import { parseClusterLayout, type ClusterLayout } from './cluster-map.ts';
 import type { WebUiRootOnlyData, WebUiActionResult } from './page-actions.ts';
+import { createRenderCache, type RenderCache } from './render-cache.ts';
 
-export interface WebUiLatestRunWithHistory {
+export interface DisplayedRun {
   readonly state: RunState;
-  /** The most recent entries of the run's journal. */
-  readonly recentEntries: readonly JournalEntry[];
+  readonly rows: readonly MachineStatusRow[];
+  /** The log lines of the most recent journal entries, oldest first. */
+  readonly recentLog: readonly (RunLogLine & { readonly atMs: number })[];
+  /** It is missing before the run has a plan and after it has ended. */
+  readonly layout?: ClusterLayout;
   /** The runs before this one, oldest first. */
   readonly earlierRuns: readonly RunState[];
 }
 
+export type DisplayedPlan = SavedPlan & { readonly digest: string };
+
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
-  readonly run?: WebUiLatestRunWithHistory;
+  readonly run?: DisplayedRun;
   /** Set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
-  readonly planned?: SavedPlan & { readonly digest: string };
-  /**
-   * A fingerprint of the stored data, made from the names of all runs and plans and the end of the journal. While it stays the same,
-   * nothing needs to be read again.
-   */
-  readonly changeMarker?: string;
+  readonly planned?: DisplayedPlan;
+  readonly inventory: QueryResult<Inventory>;
+  readonly fingerprint: StateFingerprint;
+  /** Holds what is expensive to render. It is replaced whenever the stored data changes. */
+  readonly cache: RenderCache;
 }
 
-const maxRecentEntries = 20;
-const changeMarkerBytes = 4096;
+/** While these texts stay the same, nothing needs to be read again. */
+export interface StateFingerprint {
+  readonly runsAndPlans: string;
+  readonly inventory: string;
+}
 
-/**
- * Reads the latest run and plan.
- *
- * @param previous - The previous result. It is reused if nothing has changed, because the page polls every second.
- */
-export async function readWebUiStoredData(store: StateStore, previous: WebUiStoredData = {}): Promise<WebUiStoredData> {
-  const changeMarker = await readStateStoreFingerprint(store);
-  if (changeMarker === previous.changeMarker) return addStepProgress(store, previous);
+const maxRecentEntries = 25;
+const journalTailBytes = 4096;
+
+/** @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second. */
+export async function readWebUiStoredData(store: StateStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
+  const fingerprint = await readStateFingerprint(store);
+  if (previous !== undefined && isSameFingerprint(fingerprint, previous.fingerprint)) return addStepProgress(store, previous);
   const name = (await listRuns(store)).at(-1);
-  const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous.run);
+  const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous?.run);
   const latestPlan = await readNewestFullPlan(store);
   const isNewerThanRun = latestPlan !== undefined && !((latest.run?.state.beganAtMs ?? 0) > latestPlan.plan.takenAtMs);
   return addStepProgress(store, {
-    changeMarker,
     ...latest,
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
+    inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
+    fingerprint,
+    cache: createRenderCache(),
   });
 }
 
-export async function readStateStoreFingerprint(store: StateStore): Promise<string> {
-  const [runs, plans] = await Promise.all([store.list('runs'), store.list('plans')]);
+export async function readStateFingerprint(store: StateStore): Promise<StateFingerprint> {
+  const [runs, plans, inventory] = await Promise.all([
+    store.list('runs'),
+    store.list('plans'),
+    // An unreadable inventory must not take the whole page down. `readInventory` reports the same error to the user.
+    readInventoryChangeMarker(store).catch(String),
+  ]);
   const last = runs.at(-1);
-  const end = last === undefined ? '' : await store.readPart(getJournalPath(last), 'end', changeMarkerBytes);
-  return [...runs, ...plans, end].join('\n');
+  const journalTail = last === undefined ? '' : await store.readPart(getJournalPath(last), 'end', journalTailBytes);
+  return { runsAndPlans: [...runs, ...plans, journalTail].join('\n'), inventory };
+}
+
+export function isSameFingerprint(a: StateFingerprint, b: StateFingerprint): boolean {
+  return a.runsAndPlans === b.runsAndPlans && a.inventory === b.inventory;
 }
 
 async function readDisplayedRun(
   store: StateStore,
   name: string,
-  previous: WebUiStoredData['run'],
+  lastRead: DisplayedRun | undefined,
 ): Promise<Pick<WebUiStoredData, 'run' | 'damaged'>> {
+  const previous = lastRead?.state.run === name ? lastRead : undefined;
   try {
-    const earlierRuns = previous?.state.run === name ? previous.earlierRuns : (await readEarlierRuns(store, name)).map(stripRunDetails);
+    const earlierRuns = previous?.earlierRuns ?? (await readEarlierRuns(store, name)).map(stripRunDetails);
     const { state, entries } = parseJournal(name, (await store.read(getJournalPath(name))) ?? '');
-    return { run: { state, recentEntries: entries.slice(-maxRecentEntries), earlierRuns } };
+    const layout = await readLayout(store, state, previous);
+    return {
+      run: { state, rows: buildMachineStatusRows(state), recentLog: formatRecentLog(entries), earlierRuns, ...omitUndefined({ layout }) },
+    };
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return { damaged: { run: name, why: error.detail } };
   }
+}
+
+async function readLayout(store: StateStore, state: RunState, previous: DisplayedRun | undefined): Promise<ClusterLayout | undefined> {
+  if (state.plan === undefined || isRunOver(state)) return undefined;
+  // The snapshot is large, and is only written together with a plan.
+  if (previous?.state.plan?.takenAtMs === state.plan.takenAtMs) return previous.layout;
+  return parseClusterLayout((await store.read(`runs/${state.run}/snapshot.json`)) ?? '');
+}
+
+/** Formats each entry with the state that the run had at that time, so that a line does not change when the run moves on. */
+function formatRecentLog(entries: readonly JournalEntry[]): DisplayedRun['recentLog'] {
+  const reduce = createJournalReducer();
+  return entries.flatMap((entry, index) => {
+    const state = reduce(entry);
+    return index < entries.length - maxRecentEntries
+      ? []
+      : formatRunLogLines(entry.event, state).map((line) => ({ ...line, atMs: entry.at }));
+  });
 }
 
 /**
@@ -93,22 +141,30 @@ function stripRunDetails(state: RunState): RunState {
   return { ...state, ...stripped, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
 }
 
-async function addStepProgress(store: StateStore, facts: WebUiStoredData): Promise<WebUiStoredData> {
-  const { run } = facts;
-  if (run === undefined || isRunOver(run.state)) return facts;
-  return { ...facts, run: { ...run, state: { ...run.state, doing: await readStepProgress(store, run.state.run) } } };
+async function addStepProgress(store: StateStore, stored: WebUiStoredData): Promise<WebUiStoredData> {
+  const run = findUnfinishedDisplayedRun(stored);
+  if (run === undefined) return stored;
+  return { ...stored, run: { ...run, state: { ...run.state, doing: await readStepProgress(store, run.state.run) } } };
+}
+
+export function findUnfinishedDisplayedRun({ run }: WebUiStoredData): DisplayedRun | undefined {
+  return run === undefined || isRunOver(run.state) ? undefined : run;
+}
+
+/** Lists the stored runs from which durations can be estimated, oldest first. */
+export function listDisplayedRuns({ run }: WebUiStoredData): readonly RunState[] {
+  return run === undefined ? [] : [...run.earlierRuns, run.state];
 }
 
 /** Everything that the views need to render a page. */
 export interface WebUiViewData {
   readonly nowMs: number;
-  readonly facts: WebUiStoredData;
-  /** Whether the proxroll service is working on a run right now. */
+  readonly serverStartedAtMs: number;
+  readonly stored: WebUiStoredData;
   readonly isServiceActive: boolean;
   /** Data that only root can read. It is missing until the root helper has answered. */
   readonly rootFacts?: WebUiRootOnlyData;
-  /** The user's request for a new plan. It is set while the plan is being made, and stays set if planning has failed. */
-  readonly planRequest?: PendingPlanRequest;
+  readonly request?: BackgroundRequest;
   readonly rehearsal?: NodeFailureSimulationStatus;
 }
 
@@ -119,14 +175,17 @@ export interface NodeFailureSimulationStatus {
   readonly result?: WebUiActionResult;
 }
 
-export interface PendingPlanRequest {
+/** The latest request to check for updates or to start a run. Both inspect the whole cluster, which can take minutes. */
+export interface BackgroundRequest {
+  readonly action: 'check' | 'start';
   readonly sinceMs: number;
   readonly by: string;
   /**
-   * True if the requesting account may see only part of the cluster. The privileged helper then leaves node and guest names out of its
+   * True if the requesting account may see only part of the cluster. The root helper then leaves node and guest names out of its
    * response.
    */
   readonly isRedacted: boolean;
-  /** The reason why no plan could be made. */
-  readonly failed?: Extract<WebUiActionResult, { refused: string }>;
+  /** When the root helper answered. It is missing while the request is in progress. */
+  readonly answeredAtMs?: number;
+  readonly refusal?: Extract<WebUiActionResult, { refused: string }>;
 }

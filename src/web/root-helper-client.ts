@@ -1,23 +1,26 @@
-/** Talks to the root helper, which reads the data that only root can read and performs the actions of the web page. */
+/** Talks to the root helper, which reads the data that only root can read and performs the actions of the web UI. */
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { PendingPlanRequest, NodeFailureSimulationStatus } from './page-data.ts';
+import type { BackgroundRequest, NodeFailureSimulationStatus } from './page-data.ts';
 import type { WebAccount } from './auth/login.ts';
 import { getClusterVisibility } from './auth/permissions.ts';
 import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
 
 const factsTtlMs = 5 * 60_000;
 /**
- * How long the page waits for the privileged helper's response before it reports the request as in progress. This is usually long enough to
+ * How long the page waits for the root helper's response before it reports the request as in progress. This is usually long enough to
  * catch a refusal, which the helper sends before it queries the cluster.
  */
 const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
-  /** Returns the cached data that only root can read, if there is any, and refreshes it in the background when it is stale. */
-  getFacts(ticket: string, from: string): WebUiRootOnlyData | undefined;
-  /** The plan request that is in progress, or the last one if it failed. */
-  readonly planRequest: PendingPlanRequest | undefined;
+  /** Returns the cached data that only root can read, if there is any, and refreshes it in the background if it is too old. */
+  getFacts(ticket: string, from: string, maxAgeMs?: number): WebUiRootOnlyData | undefined;
+  /** Makes the next call of `getFacts` refresh the data. */
+  expireFacts(): void;
+  /** The cached data, however old it is. */
+  readonly lastFacts: WebUiRootOnlyData | undefined;
+  readonly request: BackgroundRequest | undefined;
   readonly rehearsal: NodeFailureSimulationStatus | undefined;
   perform(request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult>;
 }
@@ -29,41 +32,44 @@ interface RootHelperPorts {
 
 export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
   let cached: { readonly askedMs: number; readonly facts?: WebUiRootOnlyData } | undefined;
-  let planRequest: PendingPlanRequest | undefined;
+  let background: BackgroundRequest | undefined;
+  let rehearsal: NodeFailureSimulationStatus | undefined;
 
-  const refresh = async (ticket: string, from: string): Promise<void> => {
+  const refreshFacts = async (ticket: string, from: string): Promise<void> => {
     const current = { askedMs: clock.elapsed(), ...omitUndefined({ facts: cached?.facts }) };
     cached = current;
     const result = await sendAction({ ticket, from, wish: { wish: 'facts' } });
     if (cached === current && 'facts' in result) cached = { ...current, facts: result.facts };
   };
 
-  /**
-   * Requests a new plan. Planning takes up to a minute on a large cluster, so it continues in the background. Only one such request runs at
-   * a time.
-   */
-  const requestPlan = async (request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult> => {
-    if (planRequest !== undefined && planRequest.failed === undefined)
-      return { refused: `a check for updates is already running (started by ${planRequest.by})`, next: 'wait for it to finish' };
-    const current = { sinceMs: clock.now(), by: account.name, isRedacted: getClusterVisibility(account.permissions) !== 'full' };
-    planRequest = current;
-    const pending = sendAction(request);
-    const quickResult = await Promise.race([pending, clock.sleep(quickAnswerTimeoutMs)]);
-    if (quickResult !== undefined) {
-      planRequest = undefined;
-      return quickResult;
-    }
-    void pending.then((result) => {
-      planRequest = 'refused' in result ? { ...current, failed: result } : undefined;
-    });
-    const nextStep =
-      request.wish.wish === 'look'
-        ? 'The plan will be ready in about a minute'
-        : 'The run will start unless the plan has changed in the meantime';
-    return { said: `Checking for updates. ${nextStep}` };
+  const expireFacts = (): void => void (cached &&= { ...cached, askedMs: -Infinity });
+
+  const waitBriefly = async <T>(pending: Promise<T>): Promise<T | undefined> => {
+    const answered = new AbortController();
+    const timeout = clock.sleep(quickAnswerTimeoutMs, answered.signal).then(() => undefined);
+    return Promise.race([pending, timeout]).finally(() => answered.abort());
   };
 
-  let rehearsal: NodeFailureSimulationStatus | undefined;
+  const performInBackground = async (
+    action: BackgroundRequest['action'],
+    request: WebUiActionRequest,
+    { name, permissions }: WebAccount,
+  ): Promise<WebUiActionResult> => {
+    if (background !== undefined && background.answeredAtMs === undefined) {
+      const what = background.action === 'check' ? 'a check for updates is already running' : 'a run is already being started';
+      return { refused: `${what} (requested by ${background.by})`, next: 'wait for it to finish' };
+    }
+    const current = { action, sinceMs: clock.now(), by: name, isRedacted: getClusterVisibility(permissions) !== 'full' };
+    background = current;
+    const pending = sendAction(request).then((result) => {
+      background = { ...current, answeredAtMs: clock.now(), ...('refused' in result ? { refusal: result } : {}) };
+      expireFacts();
+      return result;
+    });
+    const said = action === 'check' ? 'Checking for updates. This can take a few minutes' : 'Starting the run';
+    return (await waitBriefly(pending)) ?? { said };
+  };
+
   const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {
     if (rehearsal !== undefined && rehearsal.result === undefined)
       return { refused: 'a rehearsal is already running', next: 'wait for it to finish' };
@@ -73,24 +79,32 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
   };
 
   return {
-    get planRequest() {
-      return planRequest;
+    get lastFacts() {
+      return cached?.facts;
+    },
+    get request() {
+      return background;
     },
     get rehearsal() {
       return rehearsal;
     },
-    getFacts: (ticket, from) => {
-      if (cached === undefined || clock.elapsed() - cached.askedMs >= factsTtlMs) void refresh(ticket, from);
+    expireFacts,
+    getFacts: (ticket, from, maxAgeMs = factsTtlMs) => {
+      if (cached === undefined || clock.elapsed() - cached.askedMs >= maxAgeMs) void refreshFacts(ticket, from);
       return cached?.facts;
     },
     perform: async (request, account) => {
-      if (request.wish.wish === 'look' || request.wish.wish === 'start') return requestPlan(request, account);
-      if (request.wish.wish === 'what-if') return rehearse(request, request.wish.node);
+      const { wish: action } = request;
+      if (action.wish === 'look') return performInBackground('check', request, account);
+      if (action.wish === 'start') return performInBackground('start', request, account);
+      if (action.wish === 'what-if') return rehearse(request, action.node);
       const result = await sendAction(request);
-      // The action may have changed the cached root-only data. The data is reloaded now if this account may see the whole cluster.
-      // Otherwise it is marked as stale, so that a later request reloads it.
-      if (getClusterVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
-      else cached &&= { ...cached, askedMs: -Infinity };
+      if (getClusterVisibility(account.permissions) !== 'full') expireFacts();
+      else {
+        // The action may have changed a hold or an approval. The old data is dropped, so that no page contradicts the answer.
+        cached = undefined;
+        await waitBriefly(refreshFacts(request.ticket, request.from));
+      }
       return result;
     },
   };

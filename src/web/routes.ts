@@ -7,28 +7,48 @@ import type { StateStore } from '../ports/store.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { markup, type SafeHtml } from '../report/html/markup.ts';
 import { renderHtmlReport } from '../report/html/html-report.ts';
+import { cssColourVariables } from '../report/html/stylesheet.ts';
 import { formatRunHeadline } from '../report/status/results.ts';
 import { buildRunReport } from '../report/run-report/run-report.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
 import { findPlanByDigest, readNewestFullPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
-import type { WebUiUser } from './views/buttons.ts';
-import { readStateStoreFingerprint, readWebUiStoredData, type WebUiStoredData, type WebUiViewData } from './page-data.ts';
-import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
-import { renderHomeSections, type HomePageSections } from './views/home.ts';
 import { createCachingLoginVerifier } from './auth/login-cache.ts';
 import { verifyLogin, type WebAccount } from './auth/login.ts';
-import { describeRunPhase, renderRestrictedHomePage, renderRestrictedPlanView, renderRestrictedRunReport } from './views/partial-view.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, hasLostAuditPrivileges } from './auth/permissions.ts';
-import { renderPlanView } from './views/plan.ts';
-import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest } from './http-messages.ts';
 import { createCachingResourceLoader } from './auth/resource-cache.ts';
-import { createRootHelperClient } from './root-helper-client.ts';
 import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from './auth/scope.ts';
-import { browserScript } from './views/browser-script.ts';
-import { pageStylesheet } from './views/stylesheet.ts';
 import { extractPveTicketFromCookies } from './auth/ticket.ts';
+import { restrictInventory } from './auth/visible-inventory.ts';
+import { bundleWebAssets } from './bundle-assets.mjs';
+import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest, type WebUiTextResponse } from './http-messages.ts';
 import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiActionRequest } from './page-actions.ts';
+import {
+  findUnfinishedDisplayedRun,
+  isSameFingerprint,
+  listDisplayedRuns,
+  readStateFingerprint,
+  readWebUiStoredData,
+  type StateFingerprint,
+  type WebUiStoredData,
+  type WebUiViewData,
+} from './page-data.ts';
+import { createRootHelperClient } from './root-helper-client.ts';
+import { parseTableSelection } from './table-selection.ts';
+import type { WebUiUser } from './views/buttons.ts';
+import { renderHomePageContent, type HomePageSections } from './views/home-sections.ts';
+import { renderHomeSections } from './views/home.ts';
+import { toDisplayedInventory, type DisplayedInventory } from './views/inventory-summary.ts';
+import { getInventoryTableVersion, getMachineDetailsPath, renderInventoryTable } from './views/inventory-table.ts';
+import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
+import { renderMachineDetails } from './views/machine-details.ts';
+import {
+  describeRunPhase,
+  renderRestrictedHomeSections,
+  renderRestrictedPlanView,
+  renderRestrictedRunReport,
+} from './views/partial-view.ts';
+import { renderPlanView } from './views/plan.ts';
 
 export interface WebUiDependencies {
   readonly store: StateStore;
@@ -39,6 +59,8 @@ export interface WebUiDependencies {
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
   readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
   readonly isServiceActive: () => Promise<boolean>;
+  /** A line of text that is shown at the top of every page. */
+  readonly banner?: string;
   /** Overrides the address of the Proxmox VE API. Only tests set this. */
   readonly api?: string;
 }
@@ -48,7 +70,7 @@ export interface WebUiDependencies {
  * accounts.
  */
 interface Views {
-  readonly home: (data: WebUiViewData, viewer: WebUiUser) => HomePageSections;
+  readonly home: (data: WebUiViewData, viewer: WebUiUser, inventory: DisplayedInventory) => HomePageSections;
   readonly plan: (data: WebUiViewData, viewer: WebUiUser) => SafeHtml | Promise<SafeHtml>;
   readonly headline: (state: RunState) => string;
   readonly report: (run: string, data: WebUiViewData, viewer: WebUiUser) => Promise<WebUiResponse | undefined>;
@@ -61,6 +83,10 @@ const pollIntervalMs = 500;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
+/** While the service is active but has no run yet, the root helper is asked this often whether it is waiting for a failed check. */
+const startingFactsTtlMs = 30_000;
+
+const notFound = markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`;
 
 export function createWebUiRequestHandler(dependencies: WebUiDependencies): (request: WebUiRequest) => Promise<WebUiResponse> {
   const { store, clock, secret } = dependencies;
@@ -69,36 +95,44 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
   );
   const root = createRootHelperClient(dependencies);
-  let facts: WebUiStoredData = {};
-  let cachedData: { readonly atMs: number; readonly marker: string; readonly data: Promise<WebUiViewData> } | undefined;
-  let cachedMarker: { readonly atMs: number; readonly marker: Promise<string> } | undefined;
+  const serverStartedAtMs = clock.now();
+  let latest: WebUiViewData | undefined;
+  let cachedData: { readonly atMs: number; readonly fingerprint: StateFingerprint; readonly data: Promise<WebUiViewData> } | undefined;
+  let cachedFingerprint: { readonly atMs: number; readonly fingerprint: Promise<StateFingerprint> } | undefined;
   let liveStreams = 0;
 
   return async (request) => {
     const { method, path } = request;
     if (method === 'GET' && path === '/style.css')
-      return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': 'text/css' }, body: pageStylesheet };
-    if (method === 'GET' && path === '/script.js')
-      return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': 'text/javascript' }, body: browserScript };
+      return buildAssetResponse('text/css', `${cssColourVariables}\n${(await bundleWebAssets()).stylesheet}`);
+    if (method === 'GET' && path === '/script.js') return buildAssetResponse('text/javascript', (await bundleWebAssets()).script);
     const host = parseHostHeader(request.headers['host']);
     const ticket = extractPveTicketFromCookies(request.headers['cookie']);
     if (ticket === undefined) return buildHtmlResponse(401, renderAccessDeniedPage('none', host, ''));
     const login = await getLogin(ticket, request.from);
     if (login.kind === 'silent') return buildHtmlResponse(503, renderAccessDeniedPage('silent', host, login.why));
     if (login.kind !== 'person') return buildHtmlResponse(401, renderAccessDeniedPage(login.kind, host, ''));
-    const { account: person } = login;
-    if (getClusterVisibility(person.permissions) === 'none')
-      return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
-    if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, person);
-    const { data, viewer, views } = await openView(person, ticket, request.from);
+    const { account } = login;
+    if (getClusterVisibility(account.permissions) === 'none')
+      return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, account.name));
+    if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, account);
+    const { data, inventory, viewer, views } = await openView(account, ticket, request.from);
     if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
-    if (method !== 'GET') return buildHtmlResponse(405, renderNotFound(viewer));
-    if (path === '/') return buildHtmlResponse(200, renderHomePage(views.home(data, viewer), viewer));
-    if (path === '/plan') return buildHtmlResponse(200, renderAccountPage('The plan', viewer, await views.plan(data, viewer), path));
-    if (path === '/runs') return buildHtmlResponse(200, renderAccountPage('Runs', viewer, renderRunList(data.facts, views.headline), path));
+    if (method !== 'GET') return buildPage(405, 'Not found', viewer, notFound);
+    if (path === '/') {
+      const table = renderInventoryTable(inventory, parseTableSelection(request.query), data.nowMs);
+      return buildPage(200, 'Overview', viewer, renderHomePageContent(views.home(data, viewer, inventory), table), path);
+    }
+    if (path === '/plan') return buildPage(200, 'Plan', viewer, await views.plan(data, viewer), path);
+    if (path === '/runs') return buildPage(200, 'Runs', viewer, renderRunList(data.stored, views.headline), path);
+    if (path.startsWith('/machines/') && inventory.known) {
+      const machine = inventory.value.rows.find(({ row }) => getMachineDetailsPath(row) === path);
+      if (machine !== undefined)
+        return buildPage(200, machine.row.title, viewer, renderMachineDetails(machine, inventory.value.isRestricted, data.nowMs));
+    }
     const [, run] = /^\/runs\/(\d{8}-\d{4}-[0-9a-f]{1,8})$/.exec(path) ?? [];
     const report = run === undefined ? undefined : await views.report(run, data, viewer);
-    return report ?? buildHtmlResponse(404, renderNotFound(viewer));
+    return report ?? buildPage(404, 'Not found', viewer, notFound);
   };
 
   /**
@@ -109,24 +143,36 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     account: WebAccount,
     ticket: string,
     from: string,
-  ): Promise<{ data: WebUiViewData; viewer: WebUiUser; views: Views }> {
+  ): Promise<{ data: WebUiViewData; inventory: DisplayedInventory; viewer: WebUiUser; views: Views }> {
     const shared = await getViewData();
+    const { stored, nowMs } = shared;
+    const { request, rehearsal, lastFacts } = root;
     const viewer: WebUiUser = {
       ...account,
       token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
-      findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, shared.facts)),
+      findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, stored)),
     };
-    if (getClusterVisibility(account.permissions) !== 'full')
+    if (getClusterVisibility(account.permissions) !== 'full') {
+      // The root helper redacts its answers to such an account, whereas its answers to others may name hidden nodes and guests.
+      const isOwnRequest = request?.by === account.name && request.isRedacted;
+      const mayNeedApproval = lastFacts === undefined || (lastFacts.requiresApproval === true && lastFacts.nextRunAtMs !== undefined);
       return {
-        data: { ...shared, ...omitUndefined({ planRequest: root.planRequest }) },
+        data: isOwnRequest ? { ...shared, request } : shared,
+        inventory: toDisplayedInventory(restrictInventory(stored.inventory, account.permissions), nowMs, true),
         viewer,
-        views: { home: renderRestrictedHomePage, plan: renderRestrictedPlanView, headline: describeRunPhase, report: servePartialReport },
+        views: {
+          home: renderRestrictedHomeSections,
+          plan: (data) => renderRestrictedPlanView(data, viewer, mayNeedApproval),
+          headline: describeRunPhase,
+          report: servePartialReport,
+        },
       };
+    }
+    const isBeforeRun = shared.isServiceActive && findUnfinishedDisplayedRun(stored) === undefined;
+    const rootFacts = root.getFacts(ticket, from, isBeforeRun ? startingFactsTtlMs : undefined);
     return {
-      data: {
-        ...shared,
-        ...omitUndefined({ rootFacts: root.getFacts(ticket, from), planRequest: root.planRequest, rehearsal: root.rehearsal }),
-      },
+      data: { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }) },
+      inventory: stored.cache('inventory', Math.floor(nowMs / 60_000), () => toDisplayedInventory(stored.inventory, nowMs, false)),
       viewer,
       views: { home: renderHomeSections, plan: renderLatestPlan, headline: formatRunHeadline, report: serveFullReport },
     };
@@ -134,38 +180,59 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 
   /** Returns the current page data. It is cached briefly and shared by all connected browsers. */
   async function getViewData(): Promise<WebUiViewData> {
-    const marker = await getChangeMarker();
-    if (cachedData?.marker === marker && clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2) return cachedData.data;
+    const fingerprint = await getFingerprint();
+    if (
+      cachedData !== undefined &&
+      isSameFingerprint(cachedData.fingerprint, fingerprint) &&
+      clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2
+    )
+      return cachedData.data;
     const data = loadViewData();
-    cachedData = { atMs: clock.elapsed(), marker, data };
+    cachedData = { atMs: clock.elapsed(), fingerprint, data };
     return data;
   }
 
-  function getChangeMarker(): Promise<string> {
-    if (cachedMarker === undefined || clock.elapsed() - cachedMarker.atMs >= pollIntervalMs / 2)
-      cachedMarker = { atMs: clock.elapsed(), marker: readStateStoreFingerprint(store) };
-    return cachedMarker.marker;
+  function getFingerprint(): Promise<StateFingerprint> {
+    if (cachedFingerprint === undefined || clock.elapsed() - cachedFingerprint.atMs >= pollIntervalMs / 2)
+      cachedFingerprint = { atMs: clock.elapsed(), fingerprint: readStateFingerprint(store) };
+    return cachedFingerprint.fingerprint;
   }
 
-  /** Resolves when the state directory changes, or when the elapsed times on the page need a refresh. */
-  async function waitForChange(marker: string | undefined, disconnected: AbortSignal): Promise<void> {
+  /** Resolves when the state directory or the latest request changes, or when the elapsed times on the page need a refresh. */
+  async function waitForChange(fingerprint: StateFingerprint, disconnected: AbortSignal): Promise<void> {
+    const { request, lastFacts } = root;
     for (let waitedMs = 0; waitedMs < refreshIntervalMs && !disconnected.aborted; waitedMs += pollIntervalMs) {
       await clock.sleep(pollIntervalMs, disconnected);
-      if ((await getChangeMarker()) !== marker) return;
+      if (root.request !== request || root.lastFacts !== lastFacts || !isSameFingerprint(await getFingerprint(), fingerprint)) return;
     }
   }
 
   async function loadViewData(): Promise<WebUiViewData> {
-    facts = await readWebUiStoredData(store, facts);
-    const isUnfinished = facts.run !== undefined && !isRunOver(facts.run.state);
-    const isServiceActive = isUnfinished && (await dependencies.isServiceActive());
-    return { nowMs: clock.now(), facts, isServiceActive };
+    const stored = await readWebUiStoredData(store, latest?.stored);
+    const isServiceActive = await dependencies.isServiceActive();
+    // The next start of the timer, the approval and the record of a refused start all change when the service starts or ends.
+    if (latest !== undefined && latest.isServiceActive !== isServiceActive) root.expireFacts();
+    return (latest = { nowMs: clock.now(), serverStartedAtMs, stored, isServiceActive });
+  }
+
+  function buildPage(status: number, title: string, { name }: WebAccount, content: SafeHtml, currentPath?: string): WebUiTextResponse {
+    const options = { title, accountName: name, ...omitUndefined({ currentPath, banner: dependencies.banner }) };
+    return buildHtmlResponse(status, renderPageLayout(options, content));
+  }
+
+  function buildActionResponse(viewer: WebUiUser, status: number, result: WebUiActionResult): WebUiResponse {
+    const [title = '', ...details] =
+      'refused' in result ? [result.refused, result.seen, result.next] : 'said' in result ? [result.said] : [];
+    const content = markup`<h1 id="answer">${title}</h1>
+      <p>${details.filter(Boolean).join('; ')}</p>
+      <p><a href="/">Back to the overview</a></p>`;
+    return buildPage(status, title, viewer, content);
   }
 
   /** Renders the latest plan and compares it with the approved plan or, if none is approved, with the previous plan. */
   async function renderLatestPlan(data: WebUiViewData, viewer: WebUiUser): Promise<SafeHtml> {
     const {
-      facts: { planned, run },
+      stored: { planned, run },
       rootFacts: { approved } = {},
     } = data;
     const isSame = approved !== undefined && approved.digest === planned?.digest;
@@ -191,14 +258,15 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       return buildActionResponse(viewer, 403, { refused: `${viewer.name} is not allowed to do that`, seen, next: 'ask an administrator' });
     }
     const result = await root.perform({ ticket, from, wish: action }, viewer);
-    cachedData = undefined;
+    cachedData = cachedFingerprint = undefined;
     return buildActionResponse(viewer, 'refused' in result ? 409 : 200, result);
   }
 
   function openLiveStream(ticket: string, from: string, account: WebAccount): WebUiResponse {
     if (liveStreams >= maxLiveStreams) {
       const text = markup`<h1>Too many live connections</h1><p>The limit is ${maxLiveStreams}. Reload the page to see the current status.</p>`;
-      return buildHtmlResponse(503, renderAccountPage('Too many connections', account, text), { 'retry-after': '60' });
+      const response = buildPage(503, 'Too many connections', account, text);
+      return { ...response, headers: { ...response.headers, 'retry-after': '60' } };
     }
     return {
       live: async (send, disconnected) => {
@@ -216,12 +284,16 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
             // The `login` event makes the browser reload the page, which removes any content that the account may no longer see.
             if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.account.permissions)) return send('login', '');
             ({ permissions } = login.account);
-            const { data, viewer, views } = await openView(login.account, ticket, from);
-            const parts = Object.entries(views.home(data, viewer)).map(([id, { source }]) => [id, source] as const);
+            const { data, inventory, viewer, views } = await openView(login.account, ticket, from);
+            // The table depends on each browser's filter, so only its version is sent, and the browser fetches it again.
+            const parts = [
+              ['inventory', getInventoryTableVersion(inventory, data.nowMs)] as const,
+              ...Object.entries(views.home(data, viewer, inventory)).map(([id, { source }]) => [id, source] as const),
+            ];
             for (const [id, source] of parts) if (sentSections[id] !== source) sendEvent(id, source);
             if (clock.elapsed() - sentMs >= keepAliveMs) sendEvent('alive', '');
             sentSections = Object.fromEntries(parts);
-            await waitForChange(data.facts.changeMarker, disconnected);
+            await waitForChange(data.stored.fingerprint, disconnected);
           }
         } finally {
           liveStreams -= 1;
@@ -230,13 +302,13 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     };
   }
 
-  async function serveFullReport(run: string, { facts: { run: shown } }: WebUiViewData): Promise<WebUiResponse | undefined> {
+  async function serveFullReport(run: string, { stored: { run: shown } }: WebUiViewData): Promise<WebUiResponse | undefined> {
     const activeRun = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
     const storedReport = activeRun === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
     const body = storedReport ?? (await renderReportFromJournal(run, activeRun?.earlierRuns ?? []));
     // The HTML report has inline styles and no scripts, so it needs its own content security policy.
     const policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-    return body === undefined ? undefined : buildHtmlResponse(200, body, { 'content-security-policy': policy });
+    return body === undefined ? undefined : buildHtmlResponse(200, addBackLink(body), { 'content-security-policy': policy });
   }
 
   /** Renders the report from the journal, for a run that is still active or that an older release left without an HTML report. */
@@ -247,9 +319,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 
   async function servePartialReport(run: string, _data: WebUiViewData, viewer: WebUiUser): Promise<WebUiResponse | undefined> {
     const journal = await readJournal(run);
-    return journal === undefined
-      ? undefined
-      : buildHtmlResponse(200, renderAccountPage(`Run ${run}`, viewer, renderRestrictedRunReport(journal.state, viewer)));
+    return journal === undefined ? undefined : buildPage(200, `Run ${run}`, viewer, renderRestrictedRunReport(journal.state, viewer));
   }
 
   async function readJournal(run: string): Promise<ReturnType<typeof parseJournal> | undefined> {
@@ -273,34 +343,13 @@ function getShownScope(action: WebUiAction['wish'], { planned, run }: WebUiStore
   return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunPermissionScope(run?.state) : 'cluster';
 }
 
-function renderHomePage(sections: HomePageSections, viewer: WebUiUser): string {
-  const parts = Object.entries(sections).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
-  return renderAccountPage('proxroll', viewer, markup`${parts}`, '/');
+function buildAssetResponse(type: string, body: string): WebUiResponse {
+  return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': `${type}; charset=utf-8` }, body };
 }
 
-function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtml, currentPath?: string): string {
-  return renderPageLayout({ title, accountName: name, ...omitUndefined({ currentPath }) }, content);
-}
-
-function renderNotFound(viewer: WebUiUser): string {
-  return renderAccountPage('Not found', viewer, markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`);
-}
-
-function buildActionResponse(viewer: WebUiUser, status: number, result: WebUiActionResult): WebUiResponse {
-  const [title, text] =
-    'refused' in result
-      ? [result.refused, [result.seen, result.next].filter(Boolean).join('; ')]
-      : ['said' in result ? result.said : '', ''];
-  return buildHtmlResponse(
-    status,
-    renderAccountPage(
-      title,
-      viewer,
-      markup`<h1 id="answer">${title}</h1>
-        <p>${text}</p>
-        <p><a href="/">Back to the overview</a></p>`,
-    ),
-  );
+/** The stored report is also mailed and opened as a file, so it gets its link to the web UI only when it is served. */
+function addBackLink(reportHtml: string): string {
+  return reportHtml.replace('<header>', '<header><p><a href="/">&larr; Back to the overview</a></p>');
 }
 
 function isSameSecret(a: string, b: string): boolean {
@@ -314,8 +363,8 @@ function parseHostHeader(header = ''): string {
 }
 
 /** Renders the list of runs, newest first, with links to their reports. */
-function renderRunList({ run }: WebUiStoredData, headline: Views['headline']): SafeHtml {
-  const states = run === undefined ? [] : [run.state, ...[...run.earlierRuns].reverse()];
+function renderRunList(stored: WebUiStoredData, headline: Views['headline']): SafeHtml {
+  const states = [...listDisplayedRuns(stored)].reverse();
   if (states.length === 0) return markup`<h1>There has been no run yet</h1>`;
   return markup`<h1>Runs</h1>
     <ol class="runs">

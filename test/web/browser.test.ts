@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import { writeInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { skipUnlessInstalled } from '../required-programs.ts';
 import { toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { runAxe } from '../report/html/axe.ts';
 import { startPageFixture, writeRun, type PageFixture } from './page-fixture.ts';
 import { launchBrowser, logIn, openTab } from './browser.ts';
-import { administrator, noAccess, type Acl } from './fake-proxmox-login.ts';
+import { buildSampleInventory } from './sample-inventory.ts';
+import { administrator, auditor, noAccess, type Acl } from './fake-proxmox-login.ts';
 
 const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
@@ -39,7 +41,7 @@ test('follows an active run without reloading and pauses it with one tap', { ski
   await opened(page, async (tab) => {
     await waitForText(tab, '#now h1', /0 of 2 nodes done/);
     await tab.locator('#do-pause button').click();
-    await waitForText(tab, '#said', /^Done$/);
+    await waitForText(tab, '#toast', /^Done$/);
     assert.deepEqual(
       page.asked.map(({ wish }) => wish),
       [{ wish: 'pause', run: '20261122-0400-3fa9' }],
@@ -51,11 +53,11 @@ test('follows an active run without reloading and pauses it with one tap', { ski
 
 test('keeps the focus and open sections during live updates', { skip }, async () => {
   await opened(await startPageFixture(toJournalEntries(untilReboot)), async (tab) => {
-    await tab.locator('#ask-cancel summary').click();
+    await tab.locator('.confirm summary').click();
     await tab.locator('#do-cancel button').focus();
     const progress = tab.locator('progress + p').first();
     await progress.filter({ hasNotText: (await progress.textContent()) ?? '' }).waitFor();
-    assert.equal(await tab.evaluate(`document.querySelector('#ask-cancel').open && document.activeElement.textContent`), 'Cancel run');
+    assert.equal(await tab.evaluate(`document.querySelector('.confirm').open && document.activeElement.textContent`), 'Cancel the run');
   });
 });
 
@@ -64,22 +66,22 @@ test('the page survives a reboot of its node, whether nothing or another service
     root: { holds: [], others: [{ name: 'pve3', address: '192.0.2.13' }] },
   });
   await opened(page, async (tab) => {
-    const otherNodes = tab.locator('.elsewhere');
+    const otherNodes = tab.locator('.other-nodes');
     await otherNodes.waitFor({ state: 'attached' });
     assert.equal(await otherNodes.isVisible(), false);
     await page.leave();
-    await waitForText(tab, '#said', /will reconnect automatically/);
+    await waitForText(tab, '#toast', /will reconnect automatically/);
     await otherNodes.waitFor();
-    await waitForText(tab, '#since', /^offline for 0:/);
-    assert.equal(await tab.evaluate(`document.querySelector('.elsewhere a').href`), 'https://192.0.2.13:8006/');
+    await waitForText(tab, '#offline-time', /^offline for 0:/);
+    assert.equal(await tab.evaluate(`document.querySelector('.other-nodes a').href`), 'https://192.0.2.13:8006/');
     const refused = tab.waitForResponse((response) => response.url().endsWith('/live') && response.status() === 503);
     await page.busy();
     await refused;
     await page.leave();
     await writeRun(page.store, toJournalEntries(untilFinished));
     await page.back();
-    await waitForText(tab, '#now h1', /^2 nodes patched/);
-    assert.equal(await tab.locator('#said').textContent(), '');
+    await waitForText(tab, '#result', /^Last run: 2 nodes patched/);
+    assert.equal(await tab.locator('#toast').textContent(), '');
   });
 });
 
@@ -98,9 +100,12 @@ test('every view is accessible on a phone in dark mode and on a desktop', { skip
   const page = await startPageFixture(toJournalEntries(untilReboot));
   await opened(page, async (tab) => {
     const judge = async (path: string) => {
+      page.skip(1000);
       await tab.goto(page.url + path);
+      assert.equal(await tab.evaluate('document.documentElement.scrollWidth <= innerWidth'), true, `${path} scrolls sideways`);
       assert.deepEqual((await runAxe(tab)).violations, [], path);
     };
+    await writeInventory(page.store, buildSampleInventory(page.now()));
     await tab.setViewportSize({ width: 390, height: 844 });
     await tab.emulateMedia({ colorScheme: 'dark' });
     await judge('/');
@@ -111,11 +116,17 @@ test('every view is accessible on a phone in dark mode and on a desktop', { skip
     await writeRun(page.store, toJournalEntries(untilFinished));
     await judge('/');
     await judge('/runs');
+    await judge('/machines/guest/102');
     await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() - 48 * 3_600_000 }, [
       { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
       { check: 'root-space', severity: 'warning', subject: 'pve2', what: 'its disk is nearly full', seen: '88 %', next: 'apt-get clean' },
     ]);
     await judge('/plan');
+    await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []);
+    await judge('/');
+    await tab.setViewportSize({ width: 390, height: 844 });
+    await tab.emulateMedia({ colorScheme: 'dark' });
+    await judge('/');
     page.skip(3 * 3_600_000);
     await judge('/');
   });
@@ -131,5 +142,73 @@ test('replaces an open page with the partial view when a guest is hidden from th
     await waitForText(tab, '#now h1', 'The run is paused');
     assert.doesNotMatch(await tab.content(), /vm 101/);
     assert.deepEqual((await runAxe(tab)).violations, []);
+  });
+});
+
+/** Waits until the machine table lists exactly these names. */
+async function waitForRows(tab: Page, names: string): Promise<void> {
+  await waitForText(tab, '.inventory tbody', new RegExp(`^${names.split(' ').join(' .*')} `));
+  await tab.locator(`.inventory tbody tr:nth-child(${names.split(' ').length + 1})`).waitFor({ state: 'detached' });
+}
+
+test('filters and sorts the table in place, and keeps the selection when the inventory changes', { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilFinished));
+  await writeInventory(page.store, buildSampleInventory(page.now()));
+  await opened(page, async (tab) => {
+    await tab.locator('.filters a', { hasText: 'Security' }).click();
+    await waitForRows(tab, 'db mail');
+    await tab.locator('thead a', { hasText: 'Machine' }).click();
+    await tab.locator('[aria-sort=ascending]', { hasText: 'Machine' }).locator('a').click();
+    await waitForRows(tab, 'mail db');
+    await tab.getByRole('searchbox').pressSequentially('CVE-2026-1111');
+    await waitForRows(tab, 'db');
+    const inventory = buildSampleInventory(page.now());
+    await writeInventory(page.store, {
+      ...inventory,
+      rows: inventory.rows.map((row) => (row.vmid === 101 ? { ...row, name: 'renamed' } : row)),
+    });
+    await waitForRows(tab, 'renamed');
+    assert.equal(await tab.evaluate('document.activeElement.value'), 'CVE-2026-1111');
+  });
+});
+
+test('shows the packages of a machine in a dialog', { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilFinished));
+  await writeInventory(page.store, buildSampleInventory(page.now()));
+  await opened(page, async (tab) => {
+    await tab.getByRole('link', { name: 'mail' }).click();
+    await waitForText(tab, 'dialog[open] tr', /^dovecot CVE-2026-2222/);
+    assert.deepEqual((await runAxe(tab)).violations, []);
+    await tab.keyboard.press('Escape');
+    await tab.locator('dialog').waitFor({ state: 'hidden' });
+    assert.equal(await tab.evaluate('document.activeElement.textContent'), 'mail');
+  });
+});
+
+test('starts a run only after a confirmation, and then shows it', { skip }, async () => {
+  const page = await startPageFixture([], { sinceMs: 0 });
+  const digest = await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []);
+  await opened(page, async (tab) => {
+    await tab.goto(`${page.url}/plan`);
+    await tab.getByText('Start now').click();
+    await tab.getByText('pve2 and pve1 will reboot, one at a time.').waitFor();
+    assert.equal(page.asked.length, 0);
+    await tab.getByRole('button', { name: 'Start the run' }).click();
+    await waitForText(tab, '#now .note', 'Starting the run');
+    assert.deepEqual(page.asked[0]?.wish, { wish: 'start', plan: digest });
+    await writeRun(page.store, toJournalEntries(untilReboot));
+    await waitForText(tab, '.node.bad', /^pve2Down for its reboot/);
+  });
+});
+
+test('shows an account with one pool only its own guests', { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilFinished), { accounts: { 'eve@pve': { '/pool/office': auditor } } });
+  await writeInventory(page.store, buildSampleInventory(page.now()));
+  await opened({ ...page, cookie: () => page.cookie('eve@pve') }, async (tab) => {
+    await waitForRows(tab, 'mail web');
+    assert.deepEqual((await runAxe(tab)).violations, []);
+    await tab.getByRole('link', { name: 'mail' }).click();
+    await waitForText(tab, 'dialog[open]', '2 pending: 1 security');
+    assert.doesNotMatch(await tab.content(), /pve\d|guest\/101|CVE-|dovecot|<svg role|FREE-TEXT/);
   });
 });

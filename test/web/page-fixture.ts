@@ -82,8 +82,9 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
   });
   const cookie = (name = 'root@pam') => encodeURIComponent(createTicket(name, now()));
   const host = 'pve1:8016';
-  const send = async (method: string, path: string, headers: Readonly<Record<string, string>>, body = '') => {
-    const answer = await answers({ method, path, headers: { host, ...headers }, body, from: '192.0.2.7' });
+  const send = async (method: string, url: string, headers: Readonly<Record<string, string>>, body = '') => {
+    const [path = '', query = ''] = url.split('?');
+    const answer = await answers({ method, path, query, headers: { host, ...headers }, body, from: '192.0.2.7' });
     return 'live' in answer ? { status: 200, body: '' } : answer;
   };
   const get: Answering['get'] = (path, name) => send('GET', path, { cookie: `PVEAuthCookie=${cookie(name)}` });

@@ -17,14 +17,14 @@ test('shows a running check to a second user, and its result to both', async () 
   const first = root.perform(checkRequest, anna);
   await clock.pass(5000);
   assert.match(JSON.stringify(await first), /Checking for updates/);
-  assert.equal(root.planRequest?.by, 'anna@pam');
-  assert.match(JSON.stringify(await root.perform(checkRequest, bob)), /already running \(started by anna@pam\)/);
+  assert.equal(root.request?.by, 'anna@pam');
+  assert.match(JSON.stringify(await root.perform(checkRequest, bob)), /already running \(requested by anna@pam\)/);
   const failed = { refused: 'pve2 does not answer', next: 'look at its console' };
   ends[0]?.(failed);
   await clock.pass(1);
-  assert.deepEqual(root.planRequest?.failed, failed);
+  assert.deepEqual(root.request?.refusal, failed);
   const again = root.perform(checkRequest, bob);
   ends.at(-1)?.({ said: 'The plan is new' });
   assert.deepEqual(await again, { said: 'The plan is new' });
-  assert.equal(root.planRequest, undefined);
+  assert.equal(root.request?.refusal, undefined);
 });

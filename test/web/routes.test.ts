@@ -6,6 +6,7 @@ import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
 import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
 import { began, toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { answering, startPageFixture, type Answering } from './page-fixture.ts';
+import { getPageText } from './page-text.ts';
 import { auditor, createTicket } from './fake-proxmox-login.ts';
 
 const running = toJournalEntries(untilReboot);
@@ -21,14 +22,6 @@ async function on(
   } finally {
     page.close();
   }
-}
-
-/** Returns the text as a user sees it. */
-function textOf(html: string): string {
-  return html
-    .replace(/^[^]*<main[^>]*>/, '')
-    .replaceAll(/<[^>]*>/g, ' ')
-    .replaceAll(/\s+/g, ' ');
 }
 
 test('shows a rejected user only the reason and what to do', () =>
@@ -57,10 +50,10 @@ test('rejects an account without view permission, and shows a read-only account 
     async ({ get, press, asked }) => {
       const closed = await get('/', 'guest@pve');
       assert.equal(closed.status, 403);
-      assert.match(textOf(closed.body), /guest@pve needs Sys.Audit on a node or VM.Audit on a guest/);
+      assert.match(getPageText(closed.body), /guest@pve needs Sys.Audit on a node or VM.Audit on a guest/);
       const { body } = await get('/', 'viewer@pve');
       assert.match(body, /Pause after pve2&rdquo;, viewer@pve needs Sys.PowerMgmt on \/nodes\/pve2; /);
-      assert.doesNotMatch(body, /<button/);
+      assert.doesNotMatch(body, /id="do-/);
       assert.equal((await press({ wish: 'pause', run: '20261122-0400-3fa9' }, {}, 'viewer@pve')).status, 400);
       assert.deepEqual(asked, []);
     },
@@ -83,7 +76,7 @@ test('changes nothing for a foreign form or an unknown action', () =>
     ];
     for (const answer of await Promise.all(wrong)) {
       assert.equal(answer.status, 400);
-      assert.match(textOf(answer.body), /did not come from a form on this page/);
+      assert.match(getPageText(answer.body), /did not come from a form on this page/);
     }
     assert.deepEqual(asked, []);
     assert.equal((await press(pause)).status, 200);
@@ -96,7 +89,7 @@ test('rejects a plan that changed after it was shown, and explains what to do', 
     async ({ press }) => {
       const { status, body } = await press({ wish: 'start', plan: '0123456789ab' });
       assert.equal(status, 409);
-      assert.match(textOf(body), /the cluster is not as it was look at the plan again/);
+      assert.match(getPageText(body), /the cluster is not as it was look at the plan again/);
     },
     { answer: () => ({ refused: 'the cluster is not as it was', next: 'look at the plan again' }) },
   ));
@@ -116,7 +109,7 @@ test('escapes external names wherever they are shown', async () => {
         assert.equal(status, 200, path);
         assert.doesNotMatch(body, /<img/, path);
       }
-      assert.match((await get('/')).body, /&lt;img/);
+      assert.match((await get(story === untilPaused ? '/' : '/plan')).body, /&lt;img/);
     });
   }
 });
@@ -148,7 +141,7 @@ test('closes the event stream and sends nothing more when a login expires', () =
     }, new AbortController().signal);
     assert.deepEqual(
       received.filter((event) => event !== 'alive'),
-      ['now', 'machines', 'events', 'login'],
+      ['inventory', 'now', 'cluster', 'machines', 'events', 'login'],
     );
   }));
 
@@ -172,19 +165,15 @@ test('shows the outage, urgency, cause and next step for each run state', async 
     [
       toJournalEntries(untilPaused),
       {},
-      /action needed homelab Down now pve2 \(down or not healthy yet\) Action needed yes, but not urgent .* pve2 has not rejoined the cluster .* Resume/,
+      /Action needed homelab, paused since .* pve2 has not rejoined the cluster Resume .* Down as of 04:25 pve2 \(down or not healthy yet\) Action needed Now/,
     ],
-    [running, {}, /running homelab Down now pve2 Action needed none 0 of 2 nodes done .* Pause after pve2 Cancel run/],
-    [running, { isServiceActive: false }, /interrupted homelab .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
-    [
-      toJournalEntries(untilFinished),
-      {},
-      /finished homelab Down now nothing To do 1, see below 2 nodes patched in 6 min 43 s pve1: postfix.service has failed/,
-    ],
-    [[], {}, /no run yet .* Check for updates/],
+    [running, {}, /Running homelab, .* 0 of 2 nodes done Pause after pve2 Cancel run.* Down now pve2 .* Action needed None/],
+    [running, { isServiceActive: false }, /Interrupted homelab, .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
+    [toJournalEntries(untilFinished), {}, /Last run: 2 nodes patched in 6 min 43 s pve1: postfix.service has failed/],
+    [[], {}, /The update status is unknown .* Check for updates/],
   ];
   for (const [entries, options, words] of stories)
-    await on(entries, async ({ get }) => assert.match(textOf((await get('/')).body), words), options);
+    await on(entries, async ({ get }) => assert.match(getPageText((await get('/')).body), words), options);
 });
 
 test('names who approved the plan, with a space before the name', () =>
@@ -194,7 +183,7 @@ test('names who approved the plan, with a space before the name', () =>
       await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
       await get('/plan');
       skip(2000);
-      assert.match(textOf((await get('/plan')).body), /Approved by anna@pam for the timer\./);
+      assert.match(getPageText((await get('/plan')).body), /Approved by anna@pam for the timer\./);
     },
     { root: { holds: [], approved: { digest: computePlanDigest(plan), by: 'anna@pam' } } },
   ));
@@ -211,15 +200,15 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       // Data that only root can read arrives a moment later.
       await get('/plan');
       skip(2000);
-      const text = textOf((await get('/plan')).body);
+      const text = getPageText((await get('/plan')).body);
       assert.match(
         text,
         /2 nodes, 4 packages, 2 reboots.* The approval is for a different plan. \d+ differences from the approved plan of/,
       );
-      assert.match(text, /A run cannot start: 1 reason One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guests down none/);
+      assert.match(text, /A run cannot start: 1 check failed One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guest downtime None/);
       assert.match(
         text,
-        /Approve for Sun 04:00 Check again Nodes, one at a time pve2 about 7 min 2 packages, 1 of them security Moves 3 guests/,
+        /Approve for Sun 04:00 Check for updates Nodes, one at a time pve2 about 7 min 2 packages, 1 of them security Moves 3 guests/,
       );
       assert.doesNotMatch(text, /Start now/);
       assert.equal((await press({ wish: 'approve', plan: digest })).status, 200);
@@ -228,6 +217,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       root: {
         holds: [],
         approved: { digest: computePlanDigest({ ...plan, tracks: plan.tracks.slice(0, 1) }), by: 'anna@pam' },
+        requiresApproval: true,
         nextRunAtMs: Date.UTC(2026, 10, 29, 4),
       },
     },
@@ -237,8 +227,8 @@ test('shows the plan of an unfinished run and allows no other start', () =>
   on(running, async ({ get, store, now }) => {
     await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
     const { body } = await get('/plan');
-    assert.match(textOf(body), /2 nodes, 4 packages, 2 reboots.* This is the plan of the current run.* Nodes, one at a time pve2/);
-    assert.doesNotMatch(body, /<button/);
+    assert.match(getPageText(body), /2 nodes, 4 packages, 2 reboots.* This is the plan of the current run.* Nodes, one at a time pve2/);
+    assert.doesNotMatch(body, /id="do-/);
   }));
 
 test('shows a pending request with its requester, and does not offer it again', () =>
@@ -249,7 +239,7 @@ test('shows a pending request with its requester, and does not offer it again', 
       await get('/');
       skip(1000);
       const { body } = await get('/');
-      assert.match(textOf(body), /The run pauses after pve2 \(requested by anna@pam\)/);
+      assert.match(getPageText(body), /The run will pause after pve2 \(requested by anna@pam\)/);
       assert.doesNotMatch(body, /value="pause"/);
       assert.match(body, /value="cancel"/);
     },
@@ -266,7 +256,7 @@ test('shows a rehearsal next to the plan, including its limitations', async () =
       assert.equal((await press({ wish: 'what-if', node: 'pve2' })).status, 200);
       skip(1000);
       assert.match(
-        textOf((await get('/plan')).body),
+        getPageText((await get('/plan')).body),
         /If pve2 does not come back A run would pause Seen: no answer Next: look at its console/,
       );
     },

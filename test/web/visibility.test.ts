@@ -5,6 +5,7 @@ import type { JournalEntry } from '../../src/model/run/event.ts';
 import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
 import { toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { answering, type Answering } from './page-fixture.ts';
+import { listActions } from './page-text.ts';
 import { administrator, auditor, noAccess, createTicket, type Acl } from './fake-proxmox-login.ts';
 
 const run = '20261122-0400-3fa9';
@@ -13,7 +14,12 @@ const freeText = 'pve1 pve2 pve3, vm 101 (db), vm 102 (mail), ct 200 (web): FREE
 
 async function open(context: TestContext, entries: readonly JournalEntry[], acl: Acl, isServiceActive = true) {
   const accounts = { [user]: acl };
-  const root = { holds: [freeText], others: [{ name: 'pve3', address: '192.0.2.13' }] };
+  const root = {
+    holds: [freeText],
+    requiresApproval: true,
+    nextRunAtMs: Date.UTC(2026, 10, 29, 4),
+    others: [{ name: 'pve3', address: '192.0.2.13' }],
+  };
   const page = await answering(entries, { accounts, root, isServiceActive, answer: () => ({ refused: freeText, next: freeText }) });
   context.after(() => page.close());
   return { ...page, accounts };
@@ -105,10 +111,10 @@ for (const [title, acl] of [
       page.accounts[user] = acl;
       page.skip(30_000);
     });
-    assert.deepEqual(events, ['now', 'machines', 'events', 'login']);
+    assert.deepEqual(events, ['inventory', 'now', 'cluster', 'machines', 'events', 'login']);
   });
 
-const buttonsIn = ({ body }: { readonly body: string }) => [...body.matchAll(/<form id="do-([\w-]+)"/g)].map(([, action]) => action);
+const buttonsIn = ({ body }: { readonly body: string }) => listActions(body);
 
 const pauser = { ...auditor, 'Sys.PowerMgmt': 1, 'VM.PowerMgmt': 1 } as const;
 for (const [title, acl, running, paused, planned] of [

@@ -104,9 +104,11 @@ async function respond(
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : value]),
   );
+  const [path = '', ...query] = (request.url ?? '').split('?');
   const reply = await handleRequest({
     method: request.method ?? '',
-    path: (request.url ?? '').split('?')[0] ?? '',
+    path,
+    query: query.join('?'),
     headers,
     body,
     // The socket accepts both IPv4 and IPv6, so IPv4 clients appear with the prefix `::ffff:`.

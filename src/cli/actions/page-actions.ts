@@ -42,7 +42,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return { facts: await readFactsForPage(session) };
     case 'look':
       await buildFreshPlan(await session.connect());
-      return { said: 'The plan is up to date' };
+      return { said: 'The check for updates is complete' };
     case 'pause':
       return pause(session, action.run);
     case 'cancel':
@@ -78,19 +78,24 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
 async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData> {
   const actions = await session.connectForRecords();
   const atMs = session.environment.clock.now();
-  const windowOpensMs = getNextWindowOpeningMs(await session.config(), atMs);
-  const [holds, others, approval, next, controlRequest] = await Promise.all([
+  const config = await session.config();
+  const windowOpensMs = getNextWindowOpeningMs(config, atMs);
+  const [holds, others, approval, next, controlRequest, lastStart] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
     actions.readApproval(),
     actions.getNextTimerStart(),
     actions.readControlRequest(),
+    actions.readLastStart(),
   ]);
   return {
-    holds: holds.map(formatHoldStatus),
+    holds: holds.map((hold) => (hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node} to check whether it is on hold`)),
+    isClusterOnHold: holds.some(({ node }) => node === undefined),
+    requiresApproval: config.timer === 'approved-plans',
     others: [...others],
     ...omitUndefined({
       approved: approval === undefined ? undefined : { digest: approval.digest, ...omitUndefined({ by: approval.by }) },
+      lastStart,
       nextRunAtMs: next?.startsMs,
       nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
       asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },

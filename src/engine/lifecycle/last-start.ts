@@ -9,7 +9,7 @@ import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 
 const path = 'last-start.json';
 
-const lastStartSchema = z.object({
+export const lastStartSchema = z.object({
   state: z.enum(['waiting', 'refused']),
   trigger: z.enum(['timer', 'operator']),
   atMs: z.number(),

@@ -1,4 +1,4 @@
-/** Renders the page's actions as HTML forms, so that they also work without JavaScript. */
+/** Renders the actions of the web UI as HTML forms, so that they also work without JavaScript. */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatMissingPrivileges, type MissingPrivileges } from '../auth/permissions.ts';
@@ -12,62 +12,62 @@ export interface WebUiUser extends WebAccount {
   findMissing(action: WebUiAction['wish']): readonly MissingPrivileges[];
 }
 
-interface ButtonOptions {
-  /** The primary button is highlighted. */
-  readonly isPrimary?: true;
-  /** If this is set, the user has to read this text and confirm before the action is sent. */
-  readonly confirmation?: string;
-}
-
-interface Button extends ButtonOptions {
+export interface Button {
   readonly action: WebUiAction['wish'];
   readonly label: string;
-  readonly fields: Readonly<Record<string, string>>;
+  readonly fields?: Readonly<Record<string, string>>;
+  /** The primary button is highlighted. */
+  readonly isPrimary?: boolean;
+  /** If this is set, the first click only shows the question, and a second button sends the action. */
+  readonly confirmation?: {
+    readonly question: string;
+    readonly consequences: readonly string[];
+    readonly label: string;
+    readonly isDestructive?: true;
+  };
 }
 
-export function createButton(action: WebUiAction['wish'], label: string, fields: Button['fields'], options: ButtonOptions = {}): Button {
-  return { action, label, fields, ...options };
-}
-
-export function createStartButton(digest: string): Button {
-  return createButton('start', 'Start now', { plan: digest }, { isPrimary: true });
-}
+export const checkForUpdatesButton: Button = { action: 'look', label: 'Check for updates' };
 
 export function createCancelButton({ run, phase }: RunState): Button {
   const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
-  const confirmation = `${when}Its temporary changes are undone, and guests move back. Machines that are already patched stay patched; the rest are left unchanged.`;
-  return createButton('cancel', 'Cancel run', { run }, { confirmation });
+  const consequences = [
+    `${when}Its temporary changes are undone, and guests move back.`,
+    'Machines that are already patched stay patched. The others are left unchanged.',
+  ];
+  return {
+    action: 'cancel',
+    label: 'Cancel run',
+    fields: { run },
+    confirmation: { question: 'Cancel this run?', consequences, label: 'Cancel the run', isDestructive: true },
+  };
 }
 
 /** Renders the buttons that the account may press. If any are not allowed, a note names the missing privileges for the first of them. */
-export function renderButtons(viewer: WebUiUser, ...buttons: readonly Button[]): SafeHtml {
-  const checked = buttons.map((button) => ({ one: button, missing: viewer.findMissing(button.action) }));
-  const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ one: button }) => renderButton(button, viewer));
+export function renderButtons(viewer: WebUiUser, ...buttons: readonly (Button | undefined)[]): SafeHtml {
+  const checked = buttons.flatMap((button) => (button === undefined ? [] : { button, missing: viewer.findMissing(button.action) }));
+  const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ button }) => renderButton(button, viewer));
   const denied = checked.find(({ missing }) => missing.length > 0);
   return markup`${allowed.length === 0 ? emptyHtml : markup`<div class="buttons">${allowed}</div>`}${
     denied === undefined
       ? emptyHtml
-      : markup`<p class="soft">For &ldquo;${denied.one.label}&rdquo;, ${viewer.name} needs ${formatMissingPrivileges(denied.missing)}.</p>`
+      : markup`<p class="denied"><small>To use &ldquo;${denied.button.label}&rdquo;, ${viewer.name} needs ${formatMissingPrivileges(denied.missing)}.</small></p>`
   }`;
 }
 
-function renderButton(button: Button, viewer: WebUiUser): SafeHtml {
-  const { action, label, confirmation } = button;
-  if (confirmation === undefined) return renderButtonForm(button, viewer);
-  return markup`<details class="ask" id="ask-${action}"><summary>${label} &hellip;</summary>
-    <p>${confirmation}</p>
-    ${renderButtonForm(button, viewer)}</details>`;
-}
-
-/** The form's id contains its action. If a live update changes the action, the button is replaced and cannot be pressed by mistake. */
-function renderButtonForm({ action, label, fields, isPrimary, confirmation }: Button, viewer: WebUiUser): SafeHtml {
-  const hidden = Object.entries(fields).map(([name, value]) => renderHiddenField(name, value));
-  const classAttribute = isPrimary === true ? markup` class="main"` : confirmation === undefined ? emptyHtml : markup` class="bad"`;
-  return renderActionForm(viewer, action, label, markup`${hidden}`, classAttribute);
+function renderButton({ action, label, fields = {}, isPrimary, confirmation }: Button, viewer: WebUiUser): SafeHtml {
+  const hidden = markup`${Object.entries(fields).map(([name, value]) => renderHiddenField(name, value))}`;
+  const style = isPrimary === true ? 'primary' : '';
+  if (confirmation === undefined) return renderActionForm(viewer, action, label, hidden, style);
+  // The id includes the fields. If a live update changes the plan or the pause, an open confirmation is replaced by a closed one.
+  return markup`<details class="confirm" id="${['confirm', action, ...Object.values(fields)].join('-')}"><summary class="${style}"><span>${label}&hellip;</span><span>Go back</span></summary>
+    <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}
+    ${renderActionForm(viewer, action, confirmation.label, hidden, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
 }
 
 /**
- * Renders a form that posts an action with the account's CSRF token.
+ * Renders a form that posts an action with the account's CSRF token. The form's id contains the action, so that a live update replaces the
+ * button instead of relabelling it under the user's focus.
  *
  * @param content - The fields that are sent along with the action.
  */
@@ -76,9 +76,9 @@ export function renderActionForm(
   action: WebUiAction['wish'],
   label: string,
   content: SafeHtml,
-  classAttribute: SafeHtml = emptyHtml,
+  style = '',
 ): SafeHtml {
-  return markup`<form id="do-${action}" method="post" action="/wish">${renderHiddenField('wish', action)}${renderHiddenField('token', token)}${content}<button${classAttribute}>${label}</button></form>`;
+  return markup`<form id="do-${action}" method="post" action="/wish">${renderHiddenField('wish', action)}${renderHiddenField('token', token)}${content}<button class="${style}">${label}</button></form>`;
 }
 
 function renderHiddenField(name: string, value: string): SafeHtml {

@@ -4,6 +4,8 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 export interface PageLayoutOptions {
   readonly title: string;
   readonly accountName?: string;
+  /** A line of text above the navigation. */
+  readonly banner?: string;
   /** The path of the current view, which is highlighted in the navigation. */
   readonly currentPath?: string;
   /** If this is set, the browser reloads the page periodically, for example until the user has logged in. */
@@ -11,33 +13,38 @@ export interface PageLayoutOptions {
 }
 
 const navigationLinks = [
-  ['/', 'proxroll'],
+  ['/', 'Overview'],
   ['/plan', 'Plan'],
   ['/runs', 'Runs'],
 ] as const;
 
+const logo = markup`<svg viewBox="0 0 20 20" aria-hidden="true"><rect y="7" width="5" height="13" rx="1.5"/><rect x="7.5" width="5" height="13" rx="1.5" opacity=".5"/><rect x="15" y="7" width="5" height="13" rx="1.5"/></svg>`;
+
 export function renderPageLayout(
-  { title, accountName, currentPath, autoReload = false }: PageLayoutOptions,
-  ...content: readonly SafeHtml[]
+  { title, accountName, currentPath, banner, autoReload = false }: PageLayoutOptions,
+  content: SafeHtml,
 ): string {
+  const links = navigationLinks.map(
+    ([path, name]) => markup`<a href="${path}"${path === currentPath ? markup` aria-current="page"` : emptyHtml}>${name}</a>`,
+  );
   return markup`<!doctype html>
     <html lang="en">
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />
         ${autoReload ? markup`<noscript><meta http-equiv="refresh" content="5" /></noscript>` : emptyHtml}
-        <title>${title}</title>
+        <title>${title} - proxroll</title>
         <link rel="stylesheet" href="/style.css" />
         <script src="/script.js" defer></script>
       </head>
       <body>
-        <header>
-          ${(accountName === undefined ? navigationLinks.slice(0, 1) : navigationLinks).map(([path, name]) => markup`<a href="${path}"${path === currentPath ? markup` aria-current="page"` : emptyHtml}>${name}</a>`)}
-          ${accountName === undefined ? emptyHtml : markup`<span class="soft who">${accountName}</span>`}
+        <header>${banner === undefined ? emptyHtml : markup`<p class="banner">${banner}</p>`}
+          <nav><div class="brand">${logo}<span>proxroll</span></div>${accountName === undefined ? emptyHtml : markup`${links}<span class="account">${accountName}</span>`}</nav>
         </header>
-        <main${currentPath === '/' ? markup` class="wide"` : emptyHtml}${autoReload ? markup` data-waits` : emptyHtml}>${content}</main>
-        <p id="said" role="status"></p>
-        <p id="since" aria-hidden="true"></p>
+        <main${currentPath === '/' ? emptyHtml : markup` class="narrow"`}${autoReload ? markup` data-awaits-login` : emptyHtml}>${content}</main>
+        <dialog id="details" aria-label="Machine details"><form method="dialog"><button>Close</button></form><div id="details-content"></div></dialog>
+        <p id="toast" role="status"></p>
+        <p id="offline-time" aria-hidden="true"></p>
       </body>
     </html> `.source;
 }

@@ -1,24 +1,23 @@
 /** Renders one line for each machine of a run, and the steps of the machine that is being worked on. */
-import { formatDuration } from '../../model/text/format.ts';
-import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
+import { formatDuration, pluralize } from '../../model/text/format.ts';
+import type { MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
-import { chooseNodeOrMachineLabel, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
-import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
+import { getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 
 /** Longer sequences of machines with the same status are collapsed. */
-const maxUnfolded = { underWay: 3, over: 8 };
+const maxUnfolded = 4;
+/** A collapsed group lists only this many machines, to keep the page small. The report has all of them. */
+const maxFolded = 64;
 
-export function renderMachineList(state: RunState): SafeHtml {
-  const rows = buildMachineStatusRows(state);
+export function renderMachineList(state: RunState, rows: readonly MachineStatusRow[]): SafeHtml {
   if (rows.length === 0) return emptyHtml;
-  const limit = isRunOver(state) ? maxUnfolded.over : maxUnfolded.underWay;
-  return markup`<h2>${capitalizeSentence(chooseNodeOrMachineLabel(rows))}s</h2>
+  return markup`<h2>Progress</h2>
     <ol class="machines">
-      ${groupSimilarRows(rows).map((group) => (group.length > limit ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
+      ${groupSimilarRows(rows).map((group) => (group.length > maxUnfolded ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
     </ol>
-    ${isRunOver(state) ? emptyHtml : markup`<p class="soft"><a href="/runs/${state.run}">The report so far</a></p>`}`;
+    <p><a href="/runs/${state.run}">View the report so far</a></p>`;
 }
 
 /** Groups adjacent machines that are all waiting, or all done with nothing remaining. */
@@ -37,13 +36,18 @@ function renderFoldedGroup(group: readonly MachineStatusRow[], state: RunState):
   const [first] = group;
   if (first === undefined) return emptyHtml;
   return markup`<li class="fold ${first.status}"><details class="fold" id="fold-${first.node}"><summary>${group.length} ${first.status}: ${formatTruncatedList(group.map(({ node }) => node))}</summary>
-    <ol class="machines">${group.map((row) => renderMachine(row, state))}</ol></details></li>`;
+    <ol class="machines">${group.slice(0, maxFolded).map((row) => renderMachine(row, state))}${group.length > maxFolded ? markup`<li>and ${group.length - maxFolded} more</li>` : emptyHtml}</ol></details></li>`;
 }
 
 function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
   const isLive = row.status === 'working' || row.status === 'paused';
-  const text = isLive ? getMachineResult(row, state).what : formatMachineResult(getMachineResult(row, state), row.tookMs);
-  return markup`<li class="${row.status}"><b>${row.node}</b>${text}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
+  const text =
+    row.status === 'working'
+      ? `${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`
+      : isLive
+        ? getMachineResult(row, state).what
+        : formatMachineResult(getMachineResult(row, state), row.tookMs);
+  return markup`<li class="${row.status}"><b>${row.node}</b> ${text}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
 
 function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState): SafeHtml {
@@ -51,7 +55,7 @@ function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState
     const stepState = state.steps.get(step.id);
     const took = stepState?.status === 'done' && stepState.tookMs !== undefined ? formatDuration(stepState.tookMs) : '';
     const isCurrent = step.id === current?.id;
-    return markup`<li class="${stepState?.status === 'done' ? 'done' : isCurrent ? 'working now' : 'waiting'}">${formatStepName(step.kind)} <span class="soft">${took}</span></li>`;
+    return markup`<li class="${stepState?.status === 'done' ? 'done' : isCurrent ? 'working' : 'waiting'}">${formatStepName(step.kind)} <span class="soft">${took}</span></li>`;
   });
   return markup`<ol class="steps">${lines}</ol>`;
 }

@@ -13,31 +13,36 @@ import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/gu
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { listGuestsStoppedByRun, formatStepName } from '../../report/status/results.ts';
+import { formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { createButton, renderButtons, createCancelButton, createStartButton, type WebUiUser } from './buttons.ts';
-import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
-import type { HomePageSections } from './home.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/permissions.ts';
-import { isPlanOutdated, renderPlanRequestNotice } from './plan.ts';
 import { findGuestOfMachinePlan } from '../auth/scope.ts';
+import { buildClusterMap, type MappedGuest } from '../cluster-map.ts';
+import { findUnfinishedDisplayedRun, type DisplayedPlan, type WebUiViewData } from '../page-data.ts';
+import { renderButtons, createCancelButton, type Button, type WebUiUser } from './buttons.ts';
+import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
+import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory-summary.ts';
+import { createStartButton } from './plan-buttons.ts';
+import { isRunActive } from './run.ts';
+import { renderStartNotices } from './start-notices.ts';
 
-const notice = markup`<p class="note warn">You see only the nodes and guests that you may audit. Logs, warnings and reasons are hidden: they need
-  Sys.Audit on every node and VM.Audit on every guest.</p>`;
+const notice = markup`<p class="note neutral">You see only the nodes and guests that you may audit. Package names, logs, warnings and reasons
+  require Sys.Audit on every node and VM.Audit on every guest.</p>`;
 
-export function renderRestrictedHomePage(data: WebUiViewData, viewer: WebUiUser): HomePageSections {
-  const { run, damaged } = data.facts;
-  if (run === undefined) {
-    const title = damaged === undefined ? 'There has been no run yet' : 'The journal of the last run is damaged';
-    return { now: markup`<h1>${title}</h1>${notice}`, machines: emptyHtml, events: emptyHtml };
+export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiUser, inventory: DisplayedInventory): HomePageSections {
+  if (data.stored.damaged !== undefined)
+    return { ...emptyHomeSections, now: markup`<h1>The journal of the last run is damaged</h1>${notice}` };
+  const state = findUnfinishedDisplayedRun(data.stored)?.state;
+  if (state === undefined) {
+    const now = markup`${renderInventoryHeading(inventory, data.nowMs, emptyHtml)}${renderStartNotices(data)}${renderInventoryTiles(inventory, data.nowMs)}${notice}`;
+    return { ...emptyHomeSections, now };
   }
-  const { state } = run;
-  const isInterrupted = state.phase === 'running' && !data.isServiceActive;
+  const isInterrupted = state.phase === 'running' && !isRunActive(state, data);
   return {
+    ...emptyHomeSections,
     now: markup`<h1>${isInterrupted ? 'The run was interrupted' : describeRunPhase(state)}</h1>
       ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`,
     machines: renderRunMachines(state, viewer.permissions),
-    events: emptyHtml,
   };
 }
 
@@ -45,18 +50,17 @@ export function renderRestrictedRunReport(state: RunState, { permissions }: WebU
   return markup`<h1>${describeRunPhase(state)}</h1>${renderRunTimes(state)}${notice}${renderRunMachines(state, permissions)}`;
 }
 
-export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
-  const { run, planned } = data.facts;
-  if (run !== undefined && !isRunOver(run.state))
+/** @param mayNeedApproval - False if the timer is known to be off or to start runs without an approval. */
+export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
+  const { planned } = data.stored;
+  const state = findUnfinishedDisplayedRun(data.stored)?.state;
+  if (state !== undefined)
     return markup`<h1>Plan of the current run</h1>
-      <p><a href="/">Back to the overview</a></p>
-      ${notice}${run.state.plan === undefined ? emptyHtml : renderPlanMachines(run.state.plan, viewer.permissions)}`;
-  if (planned === undefined) return markup`<h1>There is no plan</h1><p>None has been made since the last run.</p>${notice}`;
-  // Only this account's own plan request is shown. The root helper has removed the details from its answer to that request, whereas answers
-  // to other accounts may name hidden nodes and guests.
-  const ownRequest = data.planRequest?.by === viewer.name && data.planRequest.isRedacted ? renderPlanRequestNotice(data) : emptyHtml;
+      <p><a href="/">View the run</a></p>
+      ${notice}${state.plan === undefined ? emptyHtml : renderPlanMachines(state.plan, viewer.permissions)}`;
+  if (planned === undefined) return markup`<h1>There is no current plan</h1><p>None has been made since the last run.</p>${notice}`;
   return markup`<h1>Plan from ${formatDateTime(planned.plan.takenAtMs)}</h1>
-    ${notice}${ownRequest}${renderPlanButtons(planned, data.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
+    ${notice}${renderStartNotices(data)}${renderPlanButtons(planned, data, viewer, mayNeedApproval)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
 }
 
 /** Describes the phase of a run. It says "ended" rather than "succeeded", because machines that failed may be hidden from this account. */
@@ -73,24 +77,21 @@ function renderRunTimes({ beganAtMs, lastAtMs, phase, paused }: RunState): SafeH
 
 function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUiUser): SafeHtml {
   const { run, phase, paused, lastAtMs } = state;
-  if (isRunOver(state)) return emptyHtml;
   if (phase === 'running' && !isInterrupted)
-    return renderButtons(viewer, createButton('pause', 'Pause', { run }), createCancelButton(state));
+    return renderButtons(viewer, { action: 'pause', label: 'Pause', fields: { run } }, createCancelButton(state));
   const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
-  const confirmation =
-    'You do not have permission to see why the run paused. Resuming tells proxroll to continue despite that problem. If in doubt, ask an administrator.';
-  return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { confirmation }), createCancelButton(state));
+  const consequences = [
+    'You do not have permission to see why the run paused. Resuming tells proxroll to continue despite that problem. If in doubt, ask an administrator.',
+  ];
+  const confirmation = { question: 'Resume this run?', consequences, label: 'Resume the run' };
+  return renderButtons(viewer, { action: 'resume', label: 'Resume', fields: { run, pausedAtMs }, confirmation }, createCancelButton(state));
 }
 
-function renderPlanButtons(
-  { plan, digest, findings }: NonNullable<WebUiStoredData['planned']>,
-  nowMs: number,
-  viewer: WebUiUser,
-): SafeHtml {
-  if (isEmptyPlan(plan)) return emptyHtml;
-  const approve = createButton('approve', 'Approve for the timer', { plan: digest });
-  if (findings.some(isBlockingFinding)) return markup`<p>A run cannot start now.</p>${renderButtons(viewer, approve)}`;
-  return renderButtons(viewer, ...(isPlanOutdated(plan, nowMs) ? [] : [createStartButton(digest)]), approve);
+function renderPlanButtons(planned: DisplayedPlan, data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
+  if (isEmptyPlan(planned.plan)) return emptyHtml;
+  const approve: Button = { action: 'approve', label: 'Approve for the timer', fields: { plan: planned.digest } };
+  return markup`${planned.findings.some(isBlockingFinding) ? markup`<p>A run cannot start now.</p>` : emptyHtml}
+    ${renderButtons(viewer, createStartButton(planned, data), mayNeedApproval ? approve : undefined)}`;
 }
 
 interface Line {
@@ -102,7 +103,7 @@ interface Line {
 function renderList(title: string, lines: readonly Line[]): SafeHtml {
   if (lines.length === 0) return emptyHtml;
   return markup`<h2>${title}</h2>
-    <ol class="machines">${lines.map(({ name, text, status = '' }) => markup`<li class="${status}"><b>${name}</b>${text}</li>`)}</ol>`;
+    <ol class="machines">${lines.map(({ name, text, status = '' }) => markup`<li class="${status}"><b>${name}</b> ${text}</li>`)}</ol>`;
 }
 
 function renderPlanMachines({ tracks, machines = [] }: Plan, permissions: AccountPermissions): SafeHtml {
@@ -157,7 +158,7 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
     }),
   );
   const patched = rows.filter(({ node }) => auditable.has(node));
-  return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listMovedGuests(state, permissions), ...patched.map(toLine)])}`;
+  return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listAffectedGuests(state, permissions), ...patched.map(toLine)])}`;
 }
 
 function describeRow({ status, step, done }: MachineStatusRow, state: RunState): string {
@@ -170,15 +171,21 @@ function describeRow({ status, step, done }: MachineStatusRow, state: RunState):
   return `${status === 'left' ? 'stopped' : status}${step === undefined ? '' : ` at ${formatStepName(step.kind)}`}`;
 }
 
-function listMovedGuests(state: RunState, permissions: AccountPermissions): readonly Line[] {
-  const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? [[item.vmid, item.title] as const] : []));
-  return [...new Map(touched)]
-    .filter(([vmid]) => mayAuditGuest(permissions, vmid))
-    .map(([vmid, name]): Line => {
-      const changes = state.loans.filter((change) => 'vmid' in change && change.vmid === vmid);
-      if (listGuestsStoppedByRun({ ...state, loans: changes }).length > 0) return { name, text: 'is down', status: 'left' };
-      if (state.guests.some((move) => move.vmid === vmid && move.end === 'under-way'))
-        return { name, text: 'is being moved, stopped or started', status: 'working' };
-      return { name, text: changes.length > 0 ? 'has not been restored yet' : 'was moved or restarted' };
+/** A guest's own activity text is not used, because it can name nodes that the account may not see. */
+const linesByGuestState: Partial<Record<MappedGuest['state'], Omit<Line, 'name'>>> = {
+  down: { text: 'is down', status: 'left' },
+  moving: { text: 'is being migrated', status: 'working' },
+};
+
+function listAffectedGuests(state: RunState, permissions: AccountPermissions): readonly Line[] {
+  const moved = new Set(state.guests.map(({ vmid }) => vmid));
+  const changed = new Set(state.loans.flatMap((change) => ('vmid' in change ? change.vmid : [])));
+  return buildClusterMap(state, undefined)
+    .guests.filter(({ vmid }) => mayAuditGuest(permissions, vmid))
+    .flatMap(({ vmid, title: name, state: guestState }) => {
+      const line = linesByGuestState[guestState];
+      if (line !== undefined) return { name, ...line };
+      if (changed.has(vmid)) return { name, text: 'has not been restored yet' };
+      return moved.has(vmid) ? { name, text: 'was moved or restarted' } : [];
     });
 }

@@ -1,10 +1,9 @@
 /** Renders the plan page: what a run would do and in which order, how guests are affected, and what blocks the start. */
-import { pluralize, formatDuration } from '../../model/text/format.ts';
+import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { diffPlans } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
-import { formatDateTime, formatRoundedMinutes, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
-import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
+import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../report/estimates/estimates.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
@@ -16,12 +15,13 @@ import {
   formatPlanSummary,
   type MachinePlanDescription,
 } from '../../report/plan/plan.ts';
-import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { createButton, renderButtons, renderActionForm, createStartButton, type WebUiUser } from './buttons.ts';
-import type { WebUiViewData } from '../page-data.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { findUnfinishedDisplayedRun, listDisplayedRuns, type WebUiViewData } from '../page-data.ts';
+import { checkForUpdatesButton, renderButtons, renderActionForm, type WebUiUser } from './buttons.ts';
+import { formatRoughDuration, renderNote, renderTiles } from './components.ts';
+import { createApprovalButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
+import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
 
-/** An older plan cannot be started, because other packages are likely to be pending by then. */
-const maxPlanAgeMs = 24 * 3_600_000;
 const maxListedGuests = 3;
 
 /**
@@ -30,69 +30,45 @@ const maxListedGuests = 3;
  * @param baseline - The plan to compare with, which is the approved or the previous one.
  */
 export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?: Plan): SafeHtml {
-  const {
-    facts: { planned, run },
-    rootFacts,
-    nowMs,
-  } = data;
-  if (run !== undefined && !isRunOver(run.state)) {
+  const { stored, rootFacts, nowMs } = data;
+  const { planned } = stored;
+  const run = findUnfinishedDisplayedRun(stored);
+  if (run !== undefined) {
     const { plan } = run.state;
     return markup`<h1>${plan === undefined ? 'The run is checking the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
-      <p>This is the plan of the current run. <a href="/">Back to the overview</a></p>
+      <p>This is the plan of the current run. <a href="/">View the run</a></p>
       ${plan === undefined ? emptyHtml : renderTurns(plan, run.earlierRuns)}`;
   }
+  const checkButton = isCheckRunning(data) || isRunStarting(data) ? undefined : checkForUpdatesButton;
   if (planned === undefined)
-    return markup`<h1>There is no plan</h1>
-      <p>None has been made since the last run.</p>
-      ${renderPlanRequestNotice(data)}
-      ${renderButtons(viewer, createButton('look', 'Check for updates', {}, { isPrimary: true }))}`;
+    return markup`<h1>There is no current plan</h1>
+      <p>Check for updates to see what a run would do. The check installs nothing.</p>
+      ${renderStartNotices(data)}
+      ${renderButtons(viewer, checkButton && { ...checkButton, isPrimary: true })}`;
   const { plan, digest, findings } = planned;
-  const earlierRuns = run === undefined ? [] : [...run.earlierRuns, run.state];
-  const reasons = groupBlockingFindings(findings);
+  const earlierRuns = listDisplayedRuns(stored);
+  const { summary, downtime } = describeLatestPlan(planned, stored);
+  const blockers = groupBlockingFindings(findings);
   const approved = rootFacts?.approved?.digest === digest ? rootFacts.approved : undefined;
-  const isOld = isPlanOutdated(plan, nowMs);
+  const isOutdated = isPlanOutdated(plan, nowMs);
   const when = rootFacts?.nextRunAtMs === undefined ? 'the timer' : formatWeekdayTime(rootFacts.nextRunAtMs);
-  const down = estimateGuestDowntimes(plan, earlierRuns).length;
-  const isReady = reasons.length === 0 && !isEmptyPlan(plan);
-  return markup`<h1>${capitalizeSentence(formatPlanSummary(plan, earlierRuns))}</h1>
+  const guestsDown = estimateGuestDowntimes(plan, earlierRuns).length;
+  const downtimeTile =
+    guestsDown <= maxListedGuests ? { value: capitalizeSentence(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
+  return markup`<h1>${capitalizeSentence(summary)}</h1>
     <p class="soft">Plan from ${formatDateTime(plan.takenAtMs)}</p>
-    ${renderPlanRequestNotice(data)}
-    ${isOld ? markup`<p class="note warn">This plan is ${formatDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
+    <div>${renderStartNotices(data)}
+    ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.</p>`}
     ${rootFacts?.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">The approval is for a different plan.</p>`}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, rootFacts?.approved !== undefined)}
-    ${renderFindings(reasons, `A run cannot start: ${pluralize(reasons.length, 'reason')}`)}
-    ${isEmptyPlan(plan) ? emptyHtml : markup`<dl class="answers"><div><dt>Guests down</dt><dd>${down <= maxListedGuests ? formatExpectedDowntime(plan, earlierRuns) : markup`${pluralize(down, 'guest')} <small>${formatExpectedDowntime(plan, earlierRuns)}</small>`}</dd></div></dl>`}
-    ${renderButtons(
-      viewer,
-      ...(isReady && !isOld ? [createStartButton(digest)] : []),
-      ...(isEmptyPlan(plan) || rootFacts === undefined
-        ? []
-        : [
-            approved === undefined
-              ? createButton('approve', `Approve for ${when}`, { plan: digest })
-              : createButton('withdraw', 'Withdraw the approval', {}),
-          ]),
-      createButton('look', 'Check again', {}, isOld ? { isPrimary: true } : {}),
-    )}
-    ${rootFacts === undefined ? markup`<p class="soft" data-again>Loading the approval status&hellip;</p>` : emptyHtml}
+    ${renderFindings(blockers, `A run cannot start: ${pluralize(blockers.length, 'check')} failed`)}</div>
+    ${isEmptyPlan(plan) ? emptyHtml : renderTiles('phrases', [{ label: 'Guest downtime', ...downtimeTile }])}
+    <div>${renderButtons(viewer, createStartButton(planned, data), createApprovalButton(planned, data), checkButton && { ...checkButton, isPrimary: isOutdated })}
+    ${rootFacts === undefined ? markup`<p class="soft" data-pending>Loading the schedule&hellip;</p>` : emptyHtml}</div>
     ${renderTurns(plan, earlierRuns)}
     ${renderWarnings(findings)}
     ${renderRehearsalForm(data, plan, viewer)}`;
-}
-
-export function isPlanOutdated(plan: Plan, nowMs: number): boolean {
-  return nowMs - plan.takenAtMs > maxPlanAgeMs;
-}
-
-/** Renders the progress or the failure of a request to make a plan or to start a run. */
-export function renderPlanRequestNotice({ planRequest }: WebUiViewData): SafeHtml {
-  if (planRequest === undefined) return emptyHtml;
-  const { sinceMs, by, failed } = planRequest;
-  if (failed === undefined)
-    return markup`<p class="note live" data-again>Checking for updates&hellip; (started by ${by} at ${formatTimeOfDay(sinceMs)})</p>`;
-  const { refused, seen: data = '', next } = failed;
-  return markup`<div class="note bad"><b>${capitalizeSentence(refused)}</b>${[data, next].filter((text) => text !== '').map((text) => markup`<p>${capitalizeSentence(text)}</p>`)}</div>`;
 }
 
 /** Returns the findings that block a run. Those that differ only in the machine's name are grouped. */
@@ -103,31 +79,31 @@ export function groupBlockingFindings(findings: readonly Finding[]): ReturnType<
 function renderWarnings(findings: readonly Finding[]): SafeHtml {
   const others = groupSimilarFindings(findings.filter(({ severity }) => severity === 'warning'));
   if (others.length === 0) return emptyHtml;
-  return markup`<details class="fold" id="remarks"><summary>${pluralize(others.length, 'warning')}</summary>${renderFindings(others, '')}</details>`;
+  return markup`<details class="fold" id="warnings"><summary>${pluralize(others.length, 'warning')}</summary>${renderFindings(others, '')}</details>`;
 }
 
 function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: string): SafeHtml {
   if (groups.length === 0) return emptyHtml;
   return markup`${title === '' ? emptyHtml : markup`<h2>${title}</h2>`}
     <ul class="machines">${groups.map(([finding, ...similar]) => {
-      const { seen: data, next, fixes, severity } = finding;
+      const { seen, next, fixes, severity } = finding;
       const advice = fixes ?? (next === '' ? [] : [{ how: next }]);
       return markup`<li class="${severity === 'warning' ? 'waiting' : 'left'}"><b>${capitalizeSentence(formatFindingTitle(finding))}</b>
-        ${data === '' ? emptyHtml : markup`<p>${data}</p>`}
-        ${advice.map(({ how, lines = [] }) => markup`<p class="do">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
+        ${seen === '' ? emptyHtml : markup`<p>${seen}</p>`}
+        ${advice.map(({ how, lines = [] }) => markup`<p class="advice">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
         ${similar.length === 0 ? emptyHtml : markup`<p class="soft">Also affects: ${similar.map(({ subject }) => subject).join(', ')}</p>`}</li>`;
     })}</ul>`;
 }
 
 function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { tracks, machines = [] } = plan;
-  const left = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
+  const skippedMachines = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
     ${renderTurnList(
-      'Not planned',
-      left.map(({ subject, why }) => ({ node: subject, facts: [why] })),
+      'Skipped',
+      skippedMachines.map(({ subject, why }) => ({ node: subject, facts: [why] })),
     )}
     ${describePlannedMigrations(plan.moves).map((text) => markup`<p class="soft">${capitalizeSentence(text)}.</p>`)}`;
 }
@@ -158,7 +134,7 @@ function renderDifferences(baseline: Plan, plan: Plan, isApproved: boolean): Saf
   const all = diffPlans(baseline, plan);
   const since = `${isApproved ? 'the approved plan' : 'the plan'} of ${formatDateTime(baseline.takenAtMs)}`;
   if (all.length === 0) return markup`<p class="soft">No changes since ${since}.</p>`;
-  return markup`<details class="fold" id="new"><summary>${pluralize(all.length, 'difference')} from ${since}</summary>
+  return markup`<details class="fold" id="differences"><summary>${pluralize(all.length, 'difference')} from ${since}</summary>
     <ul class="machines">${all.slice(0, maxListedDifferences).map(({ about, change, what }) => markup`<li><b>${about}</b>${change}: ${what}</li>`)}</ul>
     ${all.length > maxListedDifferences ? markup`<p class="soft">And ${all.length - maxListedDifferences} more.</p>` : emptyHtml}</details>`;
 }
@@ -175,7 +151,7 @@ function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { tracks }: Pla
 }
 
 function renderRehearsalResult({ node, result }: NonNullable<WebUiViewData['rehearsal']>): SafeHtml {
-  if (result === undefined) return markup`<p class="note live" data-again>Rehearsing a run in which ${node} does not come back.</p>`;
+  if (result === undefined) return markup`<p class="note live" data-pending>Rehearsing a run in which ${node} does not come back.</p>`;
   const texts = 'refused' in result ? [result.refused, result.seen ?? '', result.next] : 'said' in result ? result.said.split('\n') : [];
-  return markup`<div class="note warn"><b>If ${node} does not come back</b>${texts.filter((text) => text !== '').map((text) => markup`<p>${capitalizeSentence(text)}</p>`)}</div>`;
+  return renderNote('warn', `If ${node} does not come back`, ...texts);
 }

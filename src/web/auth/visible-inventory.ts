@@ -1,0 +1,62 @@
+/** Reduces the inventory to what an account may see if it may audit only part of the cluster. */
+import type { Inventory, InventoryRow, UpdateReading } from '../../model/inventory/inventory.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
+import { mayAuditGuest, mayAuditNode, type AccountPermissions } from './permissions.ts';
+
+const hiddenReason = 'the reason is hidden from your account';
+
+/**
+ * Keeps the rows of the nodes and guests that the account may audit, with their counts. Package names, CVEs and the cluster-wide history
+ * are removed, and so are all reasons, because they can name any machine. Fields are copied one by one, so that a new field stays hidden.
+ */
+export function restrictInventory(inventory: QueryResult<Inventory>, permissions: AccountPermissions): QueryResult<Inventory> {
+  if (!inventory.known) return unknownValue('no update data is available; ask an administrator to check for updates');
+  const { refreshedAtMs, rows, guestListError } = inventory.value;
+  return knownValue({
+    refreshedAtMs,
+    rows: rows.filter((row) => mayAuditRow(row, permissions)).map((row) => redactRow(row, permissions)),
+    ...(guestListError === undefined ? {} : { guestListError: hiddenReason }),
+    history: [],
+  });
+}
+
+function mayAuditRow({ kind, name, vmid }: InventoryRow, permissions: AccountPermissions): boolean {
+  if (kind === 'node') return mayAuditNode(permissions, name);
+  return kind === 'guest' && vmid !== undefined && mayAuditGuest(permissions, vmid);
+}
+
+function redactRow(row: InventoryRow, permissions: AccountPermissions): InventoryRow {
+  const { kind, name, title, node, vmid, enrolled, release, reading, readError, lastPatchedAtMs, skipReason } = row;
+  return {
+    kind,
+    name,
+    title,
+    enrolled,
+    cveFixes: [],
+    ...omitUndefined({
+      node: node !== undefined && mayAuditNode(permissions, node) ? node : undefined,
+      vmid,
+      release,
+      lastPatchedAtMs,
+      reading: reading && redactReading(reading),
+      readError: readError === undefined ? undefined : hiddenReason,
+      skipReason: skipReason && { why: hiddenReason },
+    }),
+  };
+}
+
+function redactReading(reading: UpdateReading): UpdateReading {
+  const { readAtMs, listsFetchedAtMs, updates, unnamedUpdates, keptBack, heldPackages, restartReasons } = reading;
+  return {
+    readAtMs,
+    listsFetchedAtMs: listsFetchedAtMs.known ? listsFetchedAtMs : unknownValue(hiddenReason),
+    updates: updates.map((update) => ({ name: '', to: '', class: update.class, firstSeenAtMs: update.firstSeenAtMs })),
+    ...omitUndefined({ unnamedUpdates }),
+    keptBack: keptBack.map(() => ''),
+    heldPackages: heldPackages.map(() => ''),
+    restartReasons: restartReasons.known
+      ? knownValue(restartReasons.value.slice(0, 1).map(() => hiddenReason))
+      : unknownValue(hiddenReason),
+  };
+}

@@ -1,0 +1,100 @@
+/** Searches, filters, sorts and pages the machine table. The selection is part of the page's address, so it can be bookmarked. */
+import { z } from 'zod';
+import { updateStatuses, type AssessedRow } from '../model/inventory/status.ts';
+import { compareNamesNaturally } from '../model/text/compare-names.ts';
+
+const rowsPerPage = 100;
+export const maxSearchLength = 100;
+
+export const tableFilters = {
+  all: () => true,
+  attention: ({ row, status }) => row.enrolled && status !== 'up-to-date',
+  security: ({ lastKnownCounts }) => (lastKnownCounts?.security ?? 0) > 0,
+  restart: ({ needsRestart }) => needsRestart === true,
+  unknown: ({ row, whyUnknown }) => row.enrolled && whyUnknown !== undefined,
+  unsupported: ({ isOutOfSupport }) => isOutOfSupport,
+  'not-enrolled': ({ row }) => !row.enrolled,
+} as const satisfies Readonly<Record<string, (assessed: AssessedRow) => boolean>>;
+
+export type TableFilter = keyof typeof tableFilters;
+
+/** Each column has a sort value. Rows without one come last in either direction. */
+const sortValues = {
+  name: ({ row }) => row.name,
+  status: ({ row, status }) => (row.enrolled ? updateStatuses.indexOf(status) : undefined),
+  release: ({ row }) => row.release?.name,
+  updates: ({ lastKnownCounts }) => lastKnownCounts?.pending,
+  security: ({ lastKnownCounts }) => lastKnownCounts?.security,
+  restart: ({ needsRestart }) => (needsRestart === undefined ? undefined : Number(needsRestart)),
+  patched: ({ row }) => row.lastPatchedAtMs,
+  checked: ({ dataAsOfMs }) => dataAsOfMs,
+  next: ({ row }) => (row.enrolled ? Number(row.skipReason === undefined) : undefined),
+} as const satisfies Readonly<Record<string, (assessed: AssessedRow) => string | number | undefined>>;
+
+export type TableColumn = keyof typeof sortValues;
+
+const selectionSchema = z.object({
+  q: z
+    .string()
+    .transform((text) => text.trim().slice(0, maxSearchLength))
+    .catch(''),
+  show: z.enum(Object.keys(tableFilters) as TableFilter[]).catch('all'),
+  sort: z.enum(Object.keys(sortValues) as TableColumn[]).catch('status'),
+  order: z.enum(['asc', 'desc']).catch('asc'),
+  page: z.coerce.number().int().min(1).catch(1),
+});
+
+export type TableSelection = Readonly<z.infer<typeof selectionSchema>>;
+
+/** Parses a query string. Missing and invalid values get their defaults. */
+export function parseTableSelection(query = ''): TableSelection {
+  return selectionSchema.parse(Object.fromEntries(new URLSearchParams(query)));
+}
+
+/** Returns the address of the overview with this selection. Default values are left out. */
+export function buildTableUrl(selection: Partial<TableSelection>): string {
+  const defaults: Readonly<Record<string, unknown>> = parseTableSelection();
+  const fields = Object.entries(selection).flatMap(([name, value]): [string, string][] =>
+    value === defaults[name] ? [] : [[name, String(value)]],
+  );
+  return `/?${new URLSearchParams(fields).toString()}#inventory`;
+}
+
+export interface TablePage {
+  readonly rows: readonly AssessedRow[];
+  /** The number of matching rows on all pages. */
+  readonly matches: number;
+  /** The number of matching rows on earlier pages. */
+  readonly offset: number;
+  readonly page: number;
+  readonly pages: number;
+}
+
+/** @param rows - All rows, worst first. Rows with equal sort values keep that order. */
+export function selectTablePage(rows: readonly AssessedRow[], { q, show, sort, order, page: requestedPage }: TableSelection): TablePage {
+  const words = q.toLowerCase().split(/\s+/).filter(Boolean);
+  const matching = rows.filter((assessed) => tableFilters[show](assessed) && words.every((word) => containsWord(assessed, word)));
+  const getValue: (assessed: AssessedRow) => string | number | undefined = sortValues[sort];
+  matching.sort((a, b) => {
+    const [first, second] = [getValue(a), getValue(b)];
+    if (first === undefined || second === undefined) return Number(first === undefined) - Number(second === undefined);
+    const difference = typeof first === 'string' ? compareNamesNaturally(first, String(second)) : first - Number(second);
+    return order === 'asc' ? difference : -difference;
+  });
+  const pages = Math.max(1, Math.ceil(matching.length / rowsPerPage));
+  const page = Math.min(requestedPage, pages);
+  const offset = (page - 1) * rowsPerPage;
+  return { rows: matching.slice(offset, offset + rowsPerPage), matches: matching.length, offset, page, pages };
+}
+
+/** Searches the machine's name, node and release, its pending packages, and the CVEs whose fixes are not running yet. */
+function containsWord({ row }: AssessedRow, word: string): boolean {
+  const contains = (text: string | undefined) => text?.toLowerCase().includes(word) === true;
+  const { updates = [], keptBack = [] } = row.reading ?? {};
+  return (
+    [row.title, row.node, row.release?.name].some(contains) ||
+    keptBack.some(contains) ||
+    updates.some(({ name, cves }) => contains(name) || (cves?.known === true && cves.value.some(contains))) ||
+    row.cveFixes.some(({ state, cves }) => state !== 'running' && cves.some(contains))
+  );
+}

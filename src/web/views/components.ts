@@ -1,0 +1,66 @@
+/** Renders the small elements that several views share. */
+import { pluralize } from '../../model/text/format.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+
+export type Tone = 'good' | 'warn' | 'bad' | 'live' | 'neutral';
+
+export function renderBadge(tone: Tone, label: string): SafeHtml {
+  return markup`<span class="badge ${tone}">${capitalizeSentence(label)}</span>`;
+}
+
+interface Heading {
+  readonly tone: Tone;
+  readonly status: string;
+  /** The text next to the status, such as the name of the cluster. */
+  readonly context: string;
+  readonly title: string;
+  readonly subtitle?: string;
+  readonly buttons?: SafeHtml;
+}
+
+/** Only the status is a live region, so screen readers announce its changes but not the timers that tick every second. */
+export function renderHeading({ tone, status, context, title, subtitle, buttons = emptyHtml }: Heading): SafeHtml {
+  return markup`<div class="heading"><div>
+    <p class="eyebrow"><span role="status">${renderBadge(tone, status)}</span> ${context}</p>
+    <h1>${title}</h1>${subtitle === undefined ? emptyHtml : markup`<p class="soft">${subtitle}</p>`}</div>
+    <div>${buttons}</div></div>`;
+}
+
+export interface Tile {
+  readonly label: string;
+  readonly value: string;
+  readonly detail?: string;
+  readonly tone?: Tone | undefined;
+  /** The address of the table selection that lists what the tile counts. */
+  readonly href?: string;
+}
+
+export function renderTiles(kind: 'figures' | 'phrases', tiles: readonly Tile[]): SafeHtml {
+  return markup`<dl class="tiles ${kind}">${tiles.map(
+    ({ label, value, detail, tone = '', href }) =>
+      markup`<div><dt>${href === undefined ? label : markup`<a href="${href}">${label}</a>`}</dt><dd class="${tone}">${value} ${renderSmall(detail)}</dd></div>`,
+  )}</dl>`;
+}
+
+/** Renders a secondary line, or nothing if there is no text. */
+export function renderSmall(text: string | undefined): SafeHtml {
+  return text === undefined || text === '' ? emptyHtml : markup`<small>${text}</small>`;
+}
+
+export function renderNote(tone: Tone, title: string, ...paragraphs: readonly (string | undefined)[]): SafeHtml {
+  const texts = paragraphs.flatMap((text) => (text === undefined || text === '' ? [] : markup`<p>${capitalizeSentence(text)}</p>`));
+  return markup`<div class="note ${tone}"><b>${capitalizeSentence(title)}</b>${texts}</div>`;
+}
+
+/** Formats a duration in its largest unit, such as `5 minutes` or `3 days`. */
+export function formatRoughDuration(ms: number): string {
+  const minutes = Math.max(1, Math.floor(ms / 60_000));
+  if (minutes < 60) return pluralize(minutes, 'minute');
+  return minutes < 48 * 60 ? pluralize(Math.floor(minutes / 60), 'hour') : pluralize(Math.floor(minutes / (24 * 60)), 'day');
+}
+
+export function formatAge(atMs: number, nowMs: number): string {
+  if (Math.abs(nowMs - atMs) < 60_000) return 'just now';
+  return atMs > nowMs ? `in ${formatRoughDuration(atMs - nowMs)}` : `${formatRoughDuration(nowMs - atMs)} ago`;
+}

@@ -1,0 +1,56 @@
+/** Shows the result of the last run on the overview. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
+import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { summarizeTemporaryChangeNotificationFacts } from '../../notifications/message-facts.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts';
+import { formatRunHeadline } from '../../report/status/results.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
+import { formatAge } from './components.ts';
+
+/** The result stays at the top of the page for this long, so that a run at night is still there in the morning. */
+const prominentForMs = 12 * 3_600_000;
+const maxListedFollowUps = 10;
+
+export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtml {
+  const state = stored.run?.state;
+  if (state === undefined || !isProminent(state, nowMs)) return emptyHtml;
+  const { headline, followUps, downtime } = summarizeRun(state, stored);
+  const tone = hasRunFailuresOrHealthProblems(state) ? 'bad' : state.phase === 'finished' && followUps.length === 0 ? 'good' : 'warn';
+  return markup`<div class="note ${tone}" id="result"><b>Last run: ${headline}</b>
+    <ul>${followUps.slice(0, maxListedFollowUps).map((text) => markup`<li>${text}</li>`)}${
+      followUps.length > maxListedFollowUps ? markup`<li>And ${followUps.length - maxListedFollowUps} more.</li>` : emptyHtml
+    }</ul>
+    <p>Ended ${formatAge(state.lastAtMs, nowMs)}. ${downtime.map((text) => markup`${capitalizeSentence(text)}. `)}<a href="/runs/${state.run}">View the report</a></p></div>`;
+}
+
+export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
+  const state = stored.run?.state;
+  if (state === undefined || isProminent(state, nowMs)) return emptyHtml;
+  const { headline, followUps } = summarizeRun(state, stored);
+  return markup`<p class="last-run"><span class="soft">Last run, ${formatAge(state.lastAtMs, nowMs)}:</span> <a href="/runs/${state.run}">${headline}</a>${
+    followUps.length === 0 ? emptyHtml : markup`, ${pluralize(followUps.length, 'warning')}`
+  }</p>`;
+}
+
+/** A run that failed or left temporary changes in place stays at the top until the next run. */
+function isProminent(state: RunState, nowMs: number): boolean {
+  return nowMs - state.lastAtMs < prominentForMs || state.loans.length > 0 || hasRunFailuresOrHealthProblems(state);
+}
+
+function summarizeRun(state: RunState, { cache }: WebUiStoredData) {
+  const { warnings, after, loans, refused } = state;
+  return cache('last-run', '', () => ({
+    headline: formatRunHeadline(state),
+    downtime: formatGuestDowntimes(state),
+    followUps: [
+      ...(refused === undefined ? [] : [capitalizeSentence(refused)]),
+      ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
+      ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
+      ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => text),
+    ],
+  }));
+}

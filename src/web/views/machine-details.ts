@@ -1,0 +1,98 @@
+/** Renders everything that the inventory knows about one machine, including its pending packages. */
+import { updateClasses, type CveFix, type PendingUpdate, type UpdateClass } from '../../model/inventory/inventory.ts';
+import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { formatDateTime } from '../../report/terminal/time-format.ts';
+import { formatAge, formatRoughDuration, renderBadge, renderHeading, renderNote, renderSmall, type Tone } from './components.ts';
+import { tonesByStatus } from './inventory-summary.ts';
+import { describeMachineKind } from './inventory-table.ts';
+
+/** A kernel update can name hundreds of CVEs, so longer lists are collapsed. */
+const maxUnfoldedCves = 4;
+
+const classTones: Readonly<Record<UpdateClass, Tone>> = { security: 'bad', unclassified: 'warn', other: 'neutral' };
+
+export function renderMachineDetails(assessed: AssessedRow, isRestricted: boolean, nowMs: number): SafeHtml {
+  const { row, status, whyUnknown } = assessed;
+  const facts = listFacts(assessed, isRestricted, nowMs).map(
+    ([name, text]) => markup`<dt>${name}</dt><dd>${capitalizeSentence(text)}</dd>`,
+  );
+  return markup`<article class="machine">
+    ${renderHeading({ tone: tonesByStatus[status], status: updateStatusLabels[status], context: describeMachineKind(row), title: row.name || row.title })}
+    ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled ? 'warn' : 'neutral', 'No current data', whyUnknown)}
+    <dl class="facts card">${facts}</dl>
+    ${
+      isRestricted
+        ? markup`<p class="soft">Package names, CVEs and reasons require Sys.Audit on every node and VM.Audit on every guest.</p>`
+        : markup`${renderUpdates(assessed, nowMs)}${renderInstalledFixes(row.cveFixes, nowMs)}`
+    }</article>`;
+}
+
+function listFacts(
+  { row, counts, needsRestart, dataAsOfMs, isOutOfSupport }: AssessedRow,
+  isRestricted: boolean,
+  nowMs: number,
+): readonly (readonly [name: string, text: string])[] {
+  const { release, reading, skipReason, lastPatchedAtMs } = row;
+  const formatTime = (atMs: number) => `${formatDateTime(atMs)} (${formatAge(atMs, nowMs)})`;
+  const listPackages = (label: string, names: readonly string[] = []) =>
+    names.length === 0 ? [] : [[label, `${pluralize(names.length, 'package')}${isRestricted ? '' : `: ${names.join(', ')}`}`] as const];
+  const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
+  const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; ')}`;
+  return [
+    ['Release', release?.name ?? 'unknown'],
+    [
+      'End of support',
+      release?.supportEndsOn === undefined ? 'no date known' : `${release.supportEndsOn}${isOutOfSupport ? ' (ended)' : ''}`,
+    ],
+    [
+      'Updates',
+      counts === undefined
+        ? 'unknown'
+        : `${counts.pending} pending: ${counts.security} security, ${counts.unclassified} not classified by the vendor`,
+    ],
+    ...listPackages('Kept back', reading?.keptBack),
+    ...listPackages('On hold', reading?.heldPackages),
+    ['Restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
+    ['Last patched', lastPatchedAtMs === undefined ? 'no record' : formatTime(lastPatchedAtMs)],
+    ['Data from', dataAsOfMs === undefined ? 'unknown' : formatTime(dataAsOfMs)],
+    ['Next run', skipped ?? (row.enrolled ? 'included' : 'not enrolled for patching')],
+  ];
+}
+
+function renderUpdates({ row, counts }: AssessedRow, nowMs: number): SafeHtml {
+  const updates = [...(row.reading?.updates ?? [])].sort((a, b) => updateClasses.indexOf(a.class) - updateClasses.indexOf(b.class));
+  if (updates.length === 0) return emptyHtml;
+  return markup`<h2>${counts === undefined ? 'Updates that were last seen' : 'Pending updates'}</h2>
+    <div class="table"><table class="packages"><thead><tr><th scope="col">Package</th><th scope="col">Version</th><th scope="col">Type</th></tr></thead>
+    <tbody>${updates.map((update) => renderUpdate(update, nowMs))}</tbody></table></div>`;
+}
+
+function renderUpdate(
+  { name, from, to, class: updateClass, firstSeenAtMs, cves, skippedByConfig }: PendingUpdate,
+  nowMs: number,
+): SafeHtml {
+  const cveList = cves === undefined ? emptyHtml : cves.known ? renderCves(cves.value) : renderSmall(`CVEs unknown: ${cves.why}`);
+  return markup`<tr><th scope="row">${name} ${cveList}${skippedByConfig ? markup`<small class="warn">left out by the upgrade setting</small>` : emptyHtml}</th>
+    <td><code>${to}</code> ${renderSmall(from === undefined ? 'new package' : `from ${from}`)}</td>
+    <td>${renderBadge(classTones[updateClass], updateClass)} ${renderSmall(`open for ${formatRoughDuration(nowMs - firstSeenAtMs)}`)}</td></tr>`;
+}
+
+function renderCves(cves: readonly string[]): SafeHtml {
+  const list = renderSmall(cves.join(', '));
+  return cves.length <= maxUnfoldedCves ? list : markup`<details class="fold"><summary>${cves.length} CVEs</summary>${list}</details>`;
+}
+
+function renderInstalledFixes(fixes: readonly CveFix[], nowMs: number): SafeHtml {
+  const installed = (['installed', 'running'] as const).flatMap((state) => fixes.filter((fix) => fix.state === state));
+  if (installed.length === 0) return emptyHtml;
+  return markup`<h2>Installed CVE fixes</h2>
+    <div class="table"><table class="packages"><thead><tr><th scope="col">Package</th><th scope="col">Version</th><th scope="col">State</th></tr></thead>
+    <tbody>${installed.map(
+      ({ package: name, version, cves, state, sinceMs }) =>
+        markup`<tr><th scope="row">${name} ${renderCves(cves)}</th><td><code>${version}</code></td>
+          <td>${state === 'running' ? renderBadge('good', 'running') : renderBadge('warn', 'needs a restart')} ${renderSmall(`for ${formatRoughDuration(nowMs - sinceMs)}`)}</td></tr>`,
+    )}</tbody></table></div>`;
+}

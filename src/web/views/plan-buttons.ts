@@ -1,0 +1,88 @@
+/** Decides which of the buttons that start, approve or hold a run would have an effect. */
+import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { isBlockingFinding } from '../../model/run/finding.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
+import { formatPlanSummary } from '../../report/plan/plan.ts';
+import { formatWeekdayTime } from '../../report/terminal/time-format.ts';
+import { listDisplayedRuns, type DisplayedPlan, type WebUiStoredData, type WebUiViewData } from '../page-data.ts';
+import type { Button } from './buttons.ts';
+import { isRunStarting } from './start-notices.ts';
+
+/** An older plan cannot be started, because other packages are likely to be pending by then. */
+const maxPlanAgeMs = 24 * 3_600_000;
+
+export function isPlanOutdated(plan: Plan, nowMs: number): boolean {
+  return nowMs - plan.takenAtMs > maxPlanAgeMs;
+}
+
+/** Describes the latest plan. An empty plan does not mean that nothing is pending, because machines may have been skipped. */
+export function describeLatestPlan(
+  { plan }: DisplayedPlan,
+  stored: WebUiStoredData,
+): { readonly summary: string; readonly downtime: string } {
+  return stored.cache('plan', '', () => ({
+    summary: isEmptyPlan(plan) ? 'a run would install nothing' : formatPlanSummary(plan, listDisplayedRuns(stored)),
+    downtime: formatExpectedDowntime(plan, listDisplayedRuns(stored)),
+  }));
+}
+
+/** The confirmation names only machines that the plan affects, and an account that may start the plan may see all of those. */
+export function createStartButton(planned: DisplayedPlan, data: WebUiViewData): Button | undefined {
+  const { plan, digest, findings } = planned;
+  if (isEmptyPlan(plan) || findings.some(isBlockingFinding) || isPlanOutdated(plan, data.nowMs) || isRunStarting(data)) return undefined;
+  const { summary, downtime } = describeLatestPlan(planned, data.stored);
+  const nextWindowAtMs = findNextWindowOpening(data);
+  const consequences = [
+    ...describeReboots(plan),
+    downtime === 'none' ? 'No guest downtime is expected.' : `Guest downtime: ${downtime}.`,
+    `In total: ${summary}.`,
+  ];
+  const button = { action: 'start', label: 'Start now', isPrimary: true } as const;
+  if (nextWindowAtMs === undefined)
+    return { ...button, fields: { plan: digest }, confirmation: { question: 'Start the run now?', consequences, label: 'Start the run' } };
+  return {
+    ...button,
+    fields: { plan: digest, ignoreWindows: 'yes' },
+    confirmation: {
+      question: 'Start the run outside the maintenance window?',
+      consequences: [`The next window opens ${formatWeekdayTime(nextWindowAtMs)}.`, ...consequences],
+      label: 'Start outside the window',
+      isDestructive: true,
+    },
+  };
+}
+
+function describeReboots({ tracks, machines = [] }: Plan): readonly string[] {
+  const nodes = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).map(({ node }) => node);
+  const others = machines
+    .filter(({ steps }) =>
+      steps.some(({ kind, guest, device }) => device !== undefined || (guest === undefined && kind.endsWith(':restart'))),
+    )
+    .map(({ node }) => node);
+  return [
+    nodes.length === 0
+      ? 'No node is expected to reboot, unless its upgrade turns out to require it.'
+      : `${formatShortList(nodes)} will reboot${nodes.length > 1 ? ', one at a time' : ''}.`,
+    ...(others.length === 0 ? [] : [`${formatShortList(others)} will restart.`]),
+  ];
+}
+
+/** Returns when the next maintenance window opens, or `undefined` if a run may start now. */
+export function findNextWindowOpening({ rootFacts, nowMs }: WebUiViewData): number | undefined {
+  const opensAtMs = rootFacts?.nextWindowAtMs;
+  return opensAtMs !== undefined && opensAtMs > nowMs ? opensAtMs : undefined;
+}
+
+/** An approval only has an effect if the timer is on and requires one. */
+export function createApprovalButton({ plan, digest }: DisplayedPlan, { rootFacts }: WebUiViewData): Button | undefined {
+  if (rootFacts?.approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval' };
+  if (isEmptyPlan(plan) || rootFacts?.requiresApproval !== true || rootFacts.nextRunAtMs === undefined) return undefined;
+  return { action: 'approve', label: `Approve for ${formatWeekdayTime(rootFacts.nextRunAtMs)}`, fields: { plan: digest } };
+}
+
+/** The button controls only the hold of the whole cluster, which stops the timer. Holds of single nodes are released with the CLI. */
+export function createHoldButton({ rootFacts }: WebUiViewData): Button | undefined {
+  if (rootFacts?.isClusterOnHold === true) return { action: 'unhold', label: 'Release the hold' };
+  return rootFacts?.nextRunAtMs === undefined ? undefined : { action: 'hold', label: 'Hold scheduled runs' };
+}

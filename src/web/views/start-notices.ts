@@ -1,0 +1,70 @@
+/** Shows what became of a check for updates or an attempt to start a run. Until a run has a journal, nothing else would show it. */
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { groupSimilarFindings } from '../../report/plan/findings.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { formatDateTime, formatTimeOfDay } from '../../report/terminal/time-format.ts';
+import type { BackgroundRequest, WebUiViewData } from '../page-data.ts';
+import { renderNote } from './components.ts';
+
+/** After the root helper has started the service, systemd may need this long to show it as active. */
+const serviceStartGraceMs = 5000;
+const maxNoticeAgeMs = 3_600_000;
+const maxListedFindings = 5;
+
+/** Returns the latest request, unless a run has begun since or the answer is old. */
+function findCurrentRequest({ request, stored, nowMs }: WebUiViewData): BackgroundRequest | undefined {
+  if (request === undefined || (stored.run?.state.beganAtMs ?? -Infinity) >= request.sinceMs) return undefined;
+  return nowMs - (request.answeredAtMs ?? nowMs) > maxNoticeAgeMs ? undefined : request;
+}
+
+export function isRunStarting(data: WebUiViewData): boolean {
+  const request = findCurrentRequest(data);
+  if (request?.action !== 'start' || request.refusal !== undefined) return false;
+  return request.answeredAtMs === undefined || data.isServiceActive || data.nowMs - request.answeredAtMs < serviceStartGraceMs;
+}
+
+export function isCheckRunning({ request }: WebUiViewData): boolean {
+  return request?.action === 'check' && request.answeredAtMs === undefined;
+}
+
+export function renderStartNotices(data: WebUiViewData): SafeHtml {
+  return markup`${renderRequest(data)}${isRunStarting(data) ? emptyHtml : renderLastStart(data)}`;
+}
+
+function renderRequest(data: WebUiViewData): SafeHtml {
+  const request = findCurrentRequest(data);
+  if (request === undefined) return emptyHtml;
+  const { action, sinceMs, by, refusal } = request;
+  const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
+  if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.seen, refusal.next, origin);
+  if (isCheckRunning(data)) return markup`<p class="note live" data-pending><b>Checking for updates&hellip;</b> ${origin}</p>`;
+  if (isRunStarting(data))
+    return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The cluster is being checked, and the run will appear on the overview. ${origin}</p>`;
+  if (action === 'check' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
+  return renderNote(
+    'bad',
+    'The service ended without starting a run',
+    'For the reason, run this on the node: journalctl -u proxroll',
+    origin,
+  );
+}
+
+function renderLastStart({ rootFacts, stored, isServiceActive }: WebUiViewData): SafeHtml {
+  const lastStart = rootFacts?.lastStart;
+  if (lastStart === undefined || (stored.run?.state.beganAtMs ?? -Infinity) >= lastStart.atMs) return emptyHtml;
+  const { state, trigger, atMs, findings } = lastStart;
+  const isWaiting = state === 'waiting' && isServiceActive;
+  const subject = `The ${trigger === 'timer' ? 'scheduled run' : 'run requested'} on ${formatDateTime(atMs)}`;
+  const outcome = isWaiting
+    ? 'is waiting for these problems to clear'
+    : state === 'waiting'
+      ? 'was interrupted while it waited for these problems to clear'
+      : 'did not start';
+  const groups = groupSimilarFindings(findings);
+  return markup`<div class="note ${isWaiting ? 'warn' : 'bad'}"><b>${subject} ${outcome}</b><ul>${groups
+    .slice(0, maxListedFindings)
+    .map(([{ subject: machine, what, seen, next }, ...similar]) => {
+      const machines = machine === 'cluster' ? '' : `${machine}${similar.length === 0 ? '' : ` and ${similar.length} more`}: `;
+      return markup`<li>${capitalizeSentence(`${machines}${what}`, [machine])} <small>${[seen, next].filter(Boolean).join('; ')}</small></li>`;
+    })}</ul>${groups.length > maxListedFindings ? markup`<p>And ${groups.length - maxListedFindings} more.</p>` : emptyHtml}</div>`;
+}

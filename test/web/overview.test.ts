@@ -1,0 +1,215 @@
+/** Tests what the overview says about pending updates, and which buttons it offers. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { inventoryPath, writeInventory } from '../../src/engine/inventory/inventory-file.ts';
+import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import type { Inventory } from '../../src/model/inventory/inventory.ts';
+import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
+import type { WebUiRootOnlyData } from '../../src/web/page-actions.ts';
+import { at, plan, toJournalEntries, untilFinished, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+import { auditor } from './fake-proxmox-login.ts';
+import { answering, writeRun } from './page-fixture.ts';
+import { getPageText, listActions } from './page-text.ts';
+import { buildSampleInventory } from './sample-inventory.ts';
+
+type Options = NonNullable<Parameters<typeof answering>[1]>;
+const sunday = Date.UTC(2026, 10, 29, 4);
+
+async function open(context: TestContext, options: Options = {}, story: readonly TimedEvent[] = untilFinished) {
+  const page = await answering(toJournalEntries(story), { isServiceActive: false, sinceMs: 2 * 24 * 3_600_000, ...options });
+  context.after(() => page.close());
+  // The first request only starts to load the data that root reads.
+  await page.get('/');
+  const getHtml = async (path = '/', name?: string) => {
+    page.skip(1000);
+    return (await page.get(path, name)).body;
+  };
+  return {
+    ...page,
+    getHtml,
+    getText: async (path?: string, name?: string) => getPageText(await getHtml(path, name)),
+    savePlan: () => savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []),
+    saveInventory: (change = (inventory: Inventory) => inventory) => writeInventory(page.store, change(buildSampleInventory(page.now()))),
+  };
+}
+
+const listNames = (html: string) => [...html.matchAll(/<a href="\/machines\/[^"]*">([^<]*)</g)].map(([, name]) => name).join(' ');
+
+test('summarizes the inventory, and marks the totals as lower bounds while a machine is unknown', async (context) => {
+  const page = await open(context);
+  await page.saveInventory();
+  const text = await page.getText();
+  assert.match(text, /5 of 7 machines need attention/);
+  assert.match(
+    text,
+    /Security updates 4\+ oldest: 3 days All updates 5\+ on 2 machines Restart needed 1\+ .* No current data 1 .* Out of support 1/,
+  );
+  assert.match(text, /pve3 node Unknown Proxmox VE 9.1.2 unknown unknown unknown .* skipped FREE-TEXT about a hold/);
+  assert.match(text, /nas external machine Out of support Debian GNU\/Linux 10 \(buster\) support ended 2024-06-30/);
+  assert.match(await page.getHtml(), /aria-label="Nov 20: 3 open. Nov 24: 7 open, 1 machine unknown. The peak was 7."/);
+});
+
+test('says that everything is up to date only while the data is current', async (context) => {
+  const page = await open(context);
+  await page.saveInventory((inventory) => ({ ...inventory, rows: inventory.rows.filter(({ name }) => ['pve1', 'web'].includes(name)) }));
+  assert.match(await page.getText(), /All 2 machines are up to date .* Security updates 0 /);
+  page.skip(3 * 24 * 3_600_000);
+  const text = await page.getText();
+  assert.match(text, /Stale Checked 3 days ago 2 of 2 machines need attention .* Security updates unknown /);
+  assert.doesNotMatch(text, /up to date/i);
+});
+
+test('reports a missing or damaged inventory as unknown', async (context) => {
+  const page = await open(context);
+  assert.match(await page.getText(), /The update status is unknown The machines have not been checked for updates yet/);
+  await page.store.write(inventoryPath, '{"version":');
+  assert.match(await page.getText(), /The update status is unknown The update inventory is damaged/);
+});
+
+test('filters, searches and sorts the table without JavaScript', async (context) => {
+  const page = await open(context);
+  await page.saveInventory();
+  const cases = {
+    '': 'nas db mail pve3 pve2 pve1 web test',
+    'show=security': 'db mail',
+    'show=attention': 'nas db mail pve3 pve2',
+    'show=restart': 'pve2',
+    'show=unknown': 'pve3',
+    'show=unsupported': 'nas',
+    'show=not-enrolled': 'test',
+    'q=DOVECOT': 'mail',
+    'q=cve-2026-1111': 'db',
+    'q=CVE-2026-4444': 'mail',
+    'q=pve2+debian&sort=name&order=desc': 'web mail db',
+    'sort=updates&order=desc': 'db mail nas pve3 pve2 pve1 web test',
+    'sort=updates': 'nas pve3 pve2 pve1 web mail db test',
+    'show=constructor&sort=__proto__&page=-1&order=up': 'nas db mail pve3 pve2 pve1 web test',
+  };
+  for (const [query, names] of Object.entries(cases)) assert.equal(listNames(await page.getHtml(`/?${query}`)), names, query);
+  assert.doesNotMatch(await page.getHtml('/?q="><img+src=x>'), /<img/);
+  assert.match(await page.getText('/?q=CVE-2020-0001'), /No known pending update names this CVE/);
+});
+
+test('splits a large table into pages', async (context) => {
+  const page = await open(context);
+  await page.saveInventory(({ rows, ...rest }) => ({
+    ...rest,
+    rows: Array.from({ length: 250 }, (_, vmid) => rows.slice(3, 4).map((row) => ({ ...row, vmid }))).flat(),
+  }));
+  assert.match(await page.getText(), /1 to 100 of 250 machines Next $/);
+  assert.match(await page.getText('/?page=9'), /201 to 250 of 250 machines Previous $/);
+});
+
+test('lists the packages and CVE fixes of a machine', async (context) => {
+  const page = await open(context);
+  await page.saveInventory();
+  assert.match(
+    await page.getText('/machines/guest/102'),
+    /dovecot CVE-2026-2222 3.5.1-2 from 3.5.1-1 Security open for 3 days tzdata .* linux-image CVE-2026-4444 6.12.57-1 Needs a restart/,
+  );
+  assert.match(await page.getText('/machines/node/pve3'), /No current data FREE-TEXT about SSH .* Updates Unknown/);
+  assert.equal((await page.get('/machines/guest/999')).status, 404);
+});
+
+test('shows an account with one pool nothing that depends on other machines', async (context) => {
+  const page = await open(context, { accounts: { 'eve@pve': { '/pool/office': auditor } } });
+  const paths = ['/', '/?q=postgresql', '/?q=pve2', '/?q=CVE-2026-1111', '/?show=unknown', '/machines/guest/102', '/machines/guest/101'];
+  const readAll = async () => {
+    const texts: string[] = [];
+    for (const path of paths) texts.push(await page.getText(path, 'eve@pve'));
+    return texts;
+  };
+  await page.saveInventory();
+  // An administrator's visit fills the caches that all accounts share.
+  await page.getHtml();
+  const texts = await readAll();
+  assert.match(texts[0] ?? '', /1 of 2 machines that you can see needs attention Security updates 1 oldest: 3 days All updates 2 /);
+  assert.doesNotMatch(texts.join(), /pve\d|\bdb\b|nas|CVE-|dovecot|Open security updates|FREE-TEXT/);
+  await page.saveInventory((inventory) => ({
+    ...inventory,
+    history: [],
+    rows: inventory.rows.filter(({ vmid }) => vmid === 102 || vmid === 200),
+  }));
+  assert.deepEqual(await readAll(), texts);
+});
+
+const buttonCases: readonly (readonly [title: string, facts: Partial<WebUiRootOnlyData>, actions: string])[] = [
+  ['the timer is off', { requiresApproval: true }, 'look start'],
+  ['the timer needs no approval', { nextRunAtMs: sunday }, 'look start hold'],
+  ['the timer needs an approval', { nextRunAtMs: sunday, requiresApproval: true }, 'look start approve hold'],
+  [
+    'the plan is approved',
+    { nextRunAtMs: sunday, requiresApproval: true, approved: { digest: computePlanDigest(plan) } },
+    'look start withdraw hold',
+  ],
+  ['only a node is on hold', { nextRunAtMs: sunday, holds: ['pve3 is on hold'] }, 'look start hold'],
+  ['the cluster is on hold', { nextRunAtMs: sunday, holds: ['the cluster is on hold'], isClusterOnHold: true }, 'look start unhold'],
+];
+for (const [title, facts, actions] of buttonCases)
+  test(`offers only buttons that have an effect when ${title}`, async (context) => {
+    const page = await open(context, { root: { holds: [], ...facts } });
+    await page.savePlan();
+    assert.equal(listActions(await page.getHtml()).join(' '), actions);
+  });
+
+test('names the reboots before a start, and asks explicitly outside the maintenance window', async (context) => {
+  const page = await open(context, { root: { holds: [], nextWindowAtMs: sunday } });
+  await page.savePlan();
+  assert.match(
+    await page.getText(),
+    /Start the run outside the maintenance window\? The next window opens Sun 04:00. pve2 and pve1 will reboot, one at a time\./,
+  );
+  assert.match(await page.getHtml(), /name="ignoreWindows" value="yes"/);
+  page.skip(6 * 24 * 3_600_000);
+  await page.savePlan();
+  assert.doesNotMatch(await page.getHtml(), /ignoreWindows/);
+});
+
+test('shows that a run is starting, and then that the service ended without one', async (context) => {
+  const page = await open(context);
+  await page.press({ wish: 'start', plan: await page.savePlan() });
+  assert.match(await page.getText(), /Starting the run/);
+  assert.deepEqual(listActions(await page.getHtml()), []);
+  page.skip(10_000);
+  assert.match(await page.getText(), /The service ended without starting a run .* Start now/);
+});
+
+test('shows a start that the root helper refused', async (context) => {
+  const page = await open(context, { answer: () => ({ refused: 'the plan has changed', next: 'review the new plan' }) });
+  await page.press({ wish: 'start', plan: await page.savePlan() });
+  assert.match(await page.getText(), /The plan has changed Review the new plan Requested by root@pam/);
+});
+
+test('shows a scheduled run that was refused', async (context) => {
+  const findings = [
+    { check: 'quorum', severity: 'blocker' as const, subject: 'pve3', what: 'it is offline', seen: '2 of 3', next: 'start it' },
+  ];
+  const page = await open(context, { root: { holds: [], lastStart: { state: 'refused', trigger: 'timer', atMs: at(86_400), findings } } });
+  assert.match(await page.getText(), /The scheduled run on 2026-11-23 04:00 did not start pve3: it is offline 2 of 3; start it/);
+});
+
+test('does not change an event when the run moves on', async (context) => {
+  const guest = { vmid: 101, kind: 'qemu', title: 'vm 101 (db)', from: 'pve3', to: 'pve3' } as const;
+  const shutDown: readonly TimedEvent[] = [
+    ...untilReboot,
+    [201, { type: 'guest.leaving', ...guest, how: 'shutdown' }],
+    [204, { type: 'guest.arrived', vmid: 101, title: guest.title, on: 'pve3', tookMs: 3000 }],
+  ];
+  const page = await open(context, { isServiceActive: true }, shutDown);
+  await writeRun(page.store, toJournalEntries([...shutDown, [300, { type: 'guest.leaving', ...guest, how: 'start' }]]));
+  assert.match(await page.getText(), /vm 101 \(db\): starting on pve3 04:03 vm 101 \(db\): is down on pve3 after 3 s/);
+});
+
+test('does not list its own node as down once it has booted again', async (context) => {
+  const story = JSON.parse(JSON.stringify(untilReboot).replace('"node":"pve1"', '"node":"pve2"')) as TimedEvent[];
+  for (const isServiceActive of [false, true]) {
+    const page = await open(context, { isServiceActive, sinceMs: 120_000 }, story);
+    assert.match(await page.getText(), /pve2 is back from its reboot, and the run continues in a moment Down now Nothing/);
+  }
+  const beforeReboot = await open(context, { sinceMs: -60_000 }, story);
+  assert.match(await beforeReboot.getText(), /Running .* Down now pve2 .* This page runs on pve2/);
+});
+
+test('links from a report back to the overview', async (context) => {
+  assert.match(await (await open(context)).getHtml('/runs/20261122-0400-3fa9'), /<a href="\/">&larr; Back to the overview/);
+});
