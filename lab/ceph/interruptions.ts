@@ -15,7 +15,7 @@ const cancelScript = 'proxroll cancel --no-follow';
 
 export async function verifyCancelWithStoppedOsds({ cluster }: CephFixture): Promise<readonly Verdict[]> {
   const boots = cluster.record.boots(node).length;
-  await interruptAfterOsdsStop(cluster, cancelScript);
+  await interruptAfterOsdsStop(cluster, `${cancelScript} && systemctl kill --kill-whom=main --signal=CONT proxroll.service`);
   return verifyOutcome(cluster, 'abandoned', boots);
 }
 
@@ -47,24 +47,29 @@ async function verifyOutcome(cluster: LabCluster, phase: 'finished' | 'abandoned
 }
 
 const holdFile = '/run/hold-osd-stop';
+const dropInFolder = '/run/systemd/system/ceph-osd@.service.d';
 
 /**
  * Starts a run that reboots the node, and runs `script` on the first node once the OSDs have exited. The reboot would follow
- * within a second or two, so a drop-in keeps `systemctl stop` from returning until the script is done.
+ * within seconds, so a drop-in delays their exit until proxroll has been frozen. The script must thaw or kill it.
  */
 async function interruptAfterOsdsStop(cluster: LabCluster, script: string): Promise<void> {
-  const runOnNode = (command: string) => cluster.ssh.run(cluster.node(node).address, command);
+  const runOnNode = (command: string) => cluster.ssh.run(cluster.node(node).address, `set -e; ${command}`);
   const units = cephDaemons.filter((daemon) => daemon.node === node && daemon.type === 'osd').map(getDaemonUnit);
-  const haveOsdsExited = async () => {
-    const states = await runOnNode(`systemctl show --property=SubState --value ${units.join(' ')}`);
-    return states.match(/stop-post/g)?.length === units.length ? true : undefined;
+  const waitForUnits = (state: string) => {
+    const haveReachedState = async () => {
+      const states = await runOnNode(`systemctl show --property=ActiveState --value ${units.join(' ')}`);
+      return states.split('\n').filter((each) => each === state).length === units.length ? true : undefined;
+    };
+    return pollUntil(`the OSD units on ${node} are ${state}`, 300_000, haveReachedState, 500);
   };
-  const dropIns = '/run/systemd/system/ceph-osd@.service.d';
-  await runOnNode(`set -e; touch ${holdFile}; mkdir -p ${dropIns}
-printf '[Service]\\nExecStopPost=/bin/sh -c "while [ -e ${holdFile} ]; do sleep 0.1; done"\\n' >${dropIns}/hold.conf
+  await runOnNode(`touch ${holdFile}; mkdir -p ${dropInFolder}
+printf '[Service]\\nExecStop=/bin/sh -c "while [ -e ${holdFile} ]; do sleep 0.1; done"\\n' >${dropInFolder}/hold.conf
 systemctl daemon-reload`);
   await startRebootRun(cluster, node);
-  await pollUntil(`the stop of the OSDs on ${node}`, 600_000, haveOsdsExited, 500);
-  await runAsOperatorOrThrow(cluster, script);
+  await waitForUnits('deactivating');
+  await runAsOperatorOrThrow(cluster, 'systemctl kill --kill-whom=main --signal=STOP proxroll.service');
   await runOnNode(`rm ${holdFile}`);
+  await waitForUnits('inactive');
+  await runAsOperatorOrThrow(cluster, `ceph osd tree down && ${script}`);
 }
