@@ -13,8 +13,10 @@ export function simulateCephSystemctl(process: SimProcess, verb: string, units: 
   const selected = units.flatMap((name) => findDaemon(name) ?? []);
   switch (verb) {
     case 'show': {
-      const describe = (name: string) =>
-        `MainPID=${findDaemon(name)?.pid ?? 0}\nId=${name}\nActiveState=${findDaemon(name)?.state ?? 'inactive'}`;
+      const describe = (name: string) => {
+        const { pid = 0, state = 'inactive' } = findDaemon(name) ?? {};
+        return `MainPID=${pid}\nId=${name}\nActiveState=${state}\nJob=${state === 'deactivating' ? '2564' : ''}`;
+      };
       process.out(units.map(describe).join('\n\n'));
       return 0;
     }

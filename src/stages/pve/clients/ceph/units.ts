@@ -11,7 +11,7 @@ import type { CephDaemon } from '../../../../model/cluster/ceph.ts';
 
 export interface CephUnitState {
   readonly daemon: CephDaemon;
-  /** systemd's `ActiveState`, such as `active`, `deactivating` or `failed`. */
+  /** systemd's `ActiveState`, such as `active`, `deactivating` or `failed`, or `queued` if a pending job is about to change it. */
   readonly state: string;
   /** The id is 0 if the unit has no process. */
   readonly pid: number;
@@ -28,7 +28,7 @@ export function cephUnitStatesQuery(daemons: readonly CephDaemon[]): Query<reado
     'systemctl',
     'show',
     ...daemons.map(getCephUnitName),
-    '--property=Id,ActiveState,MainPID',
+    '--property=Id,ActiveState,MainPID,Job',
   );
   return textQuery(command, (text, source) => {
     const blocks = text.split('\n\n');
@@ -37,7 +37,9 @@ export function cephUnitStatesQuery(daemons: readonly CephDaemon[]): Query<reado
       const [state, pid] = [/^ActiveState=([a-z-]+)$/m.exec(block)?.[1], /^MainPID=(\d{1,10})$/m.exec(block)?.[1]];
       if (state === undefined || pid === undefined)
         throw createUnparsableOutputError(source, `the state of ${getCephUnitName(daemon)}`, text);
-      return { daemon, state, pid: Number(pid) };
+      // A restart passes through `inactive`, and leaves the unit `active` until its job begins. Neither state is final then.
+      const isQueued = /^Job=\d/m.test(block) && !state.endsWith('activating');
+      return { daemon, state: isQueued ? 'queued' : state, pid: Number(pid) };
     });
   });
 }
