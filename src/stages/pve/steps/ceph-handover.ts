@@ -3,7 +3,7 @@
  * the same moment, so the OSDs' notice is lost during the monitor election, and writes stall for 11 to 17 s (measured).
  */
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
-import { ProcessStoppedError, CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
+import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { listDegradedFileSystems } from '../../../gates/ceph-recovery.ts';
@@ -34,7 +34,7 @@ const pollIntervalMs = 1000;
  * it to answer `ok-to-stop`. Failovers need no undoing.
  *
  * @returns Whether the node runs any Ceph daemon. If so, time has passed since the caller's last checks.
- * @throws PauseError, ProcessStoppedError or CancelRequestedError. The OSDs may be stopped then.
+ * @throws PauseError or ProcessStoppedError. The OSDs may be stopped then.
  */
 export async function handOverCephDaemons(step: RebootStep, cluster: ClusterState, bootId: string, context: RunContext): Promise<boolean> {
   const ceph = findPresentCeph(cluster);
@@ -88,7 +88,6 @@ async function stopOsds(
   });
   if (problem !== undefined && upIds === undefined) throw buildUnsafeRebootPause(node, 'Ceph stopped responding', problem);
   if (problem !== undefined) await warnAboutStall(node, problem, context);
-  if ((await context.readControlRequest()) === 'stop') throw new CancelRequestedError(`asked to stop before the reboot of ${node}`);
 }
 
 /** Clients do not depend on the manager, so the takeover is not awaited. It only saves the 30 s that Ceph needs to notice a dead one. */

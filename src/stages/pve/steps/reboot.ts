@@ -29,6 +29,7 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { mustEvacuateGuestBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
@@ -105,6 +106,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
         if (hasRestarted(by, bootId, state.bootId)) return;
         assertMachineNotOnHold(node, state.hold, context);
         await assertNodeEmpty(node, cluster, state.processes, context);
+        if ((await context.readControlRequest()) === 'stop') throw new CancelRequestedError(`cancelled before the reboot of ${node}`);
       }
     } catch (error) {
       await tryStartingStoppedOsds(node, context);
