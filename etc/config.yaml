@@ -233,6 +233,11 @@
 # (list of texts)
 #harmless_ceph_checks: []
 
+# Storage systems whose redundancy proxroll neither checks before a reboot nor waits for afterwards: `drbd`,
+# `multipath` or `glusterfs`. A node can then reboot while it holds the only up-to-date copy of a disk.
+# (list of texts)
+#unchecked_storage: []
+
 # A node on which one of these files exists is not patched. The text in the file is shown as the reason.
 # (list of texts)
 #hold_paths: [/etc/proxroll/hold]
@@ -287,7 +292,8 @@
 #   (whole number, 1 or more)
 #  copied_disks_gib: 100
 
-#   How many minutes old the last replication may be when a guest migrates to the node that holds its replica.
+#   A replica that is older than this many minutes is synced before its guest migrates to it. If its replication
+#   job is failing, the guest cannot migrate there.
 #   (whole number, 1 or more)
 #  replica_age_minutes: 60
 

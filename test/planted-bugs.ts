@@ -71,6 +71,13 @@ config: { guests: { default: shutdown } }`,
     }),
   },
   {
+    invariant: 29,
+    bug: 'DRBD is not detected',
+    scenario:
+      'world: three-nodes\nnodes: { pve2: { resync-time: 30m }, pve3: { resync-time: 30m } }\nstorages: { linstor: { type: drbd, shared: true } }',
+    ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/proc/drbd') ? '' : stdout)),
+  },
+  {
     invariant: 23,
     bug: 'the guest behind the address of a storage server is not looked for',
     scenario: `${threeNodeScenario}storages: { tank: { type: nfs, served-by: 110 } }

@@ -260,6 +260,13 @@ const settings: Readonly<Record<string, Setting>> = {
       );
     },
   },
+  'redundant storage': {
+    chance: 0.1,
+    set: (drawn, stream) => {
+      const system = stream.pick(['drbd', 'multipath', 'glusterfs'] as const);
+      return withNodes(drawn, (node) => ({ ...node, redundantStorage: [system], resyncMs: 60_000 * stream.pick([1, 4, 12]) }));
+    },
+  },
   limits: {
     chance: 0.3,
     set: (drawn, stream) =>

@@ -57,7 +57,8 @@ import { simulatePerl } from './cluster/perl.ts';
 import { simulateBtrfs, simulateOmvRpc, simulateSmartctl, simulateSmbstatus, simulateUdevadm } from './services/file-server.ts';
 import { simulateProxmoxBackupDebug, simulateProxmoxBackupManager } from './services/proxmox-backup-manager.ts';
 import { simulateProxmoxBootTool } from './boot/proxmox-boot-tool.ts';
-import { simulateEnvCommand } from './cluster/pvesr.ts';
+import { simulateDrbdsetup, simulateGluster, simulateMultipathd } from './storage/redundant-storage.ts';
+import { simulateEnvCommand, simulatePvesr } from './cluster/pvesr.ts';
 import { simulatePveFirewall } from './cluster/pve-firewall.ts';
 import { simulatePvecm } from './cluster/pvecm.ts';
 import { simulatePvenode } from './cluster/pvenode.ts';
@@ -95,10 +96,12 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   docker: simulateDocker,
   dpkg: simulateDpkg,
   'dpkg-query': simulateDpkgQuery,
+  drbdsetup: simulateDrbdsetup,
   env: simulateEnvCommand,
   find: simulateFind,
   findmnt: simulateFindmnt,
   getent: simulateGetent,
+  gluster: simulateGluster,
   grep: simulateGrep,
   'grub-editenv': simulateGrubEditenv,
   'grub-reboot': simulateGrubReboot,
@@ -112,6 +115,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   ls: simulateLs,
   lsblk: simulateLsblk,
   mkdir: simulateMkdir,
+  multipathd: simulateMultipathd,
   mv: simulateMv,
   netstat: simulateNetstat,
   od: simulateOd,
@@ -128,6 +132,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   pvecm: simulatePvecm,
   pvenode: simulatePvenode,
   pvesh: simulatePvesh,
+  pvesr: simulatePvesr,
   pveversion: simulatePveversion,
   qm: simulateQm,
   rm: simulateRm,

@@ -27,6 +27,8 @@ export interface SimReplica {
   readonly syncedAtMs?: number;
   readonly error?: string;
   readonly disabled?: boolean;
+  /** The number of requested syncs that have failed since the last one that succeeded. */
+  readonly failedAttempts?: number;
 }
 
 export class SimGuest {

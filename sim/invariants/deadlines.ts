@@ -17,12 +17,14 @@ export function checkDeadlinesMet(history: RunHistory): string | undefined {
   return findOverlongStep(history) ?? findLateStart(history);
 }
 
-/** Returns the extra time that a step may wait for the guests' startup delays and for Ceph's recovery. */
+/** Returns the extra time that a step may wait for the guests' startup delays and for the recovery of Ceph, DRBD and GlusterFS. */
 function getStartupDelaysMs({ guests, spec, ceph, beganMs }: RunHistory['world'], rejoins: number): number {
   const delays = guests.all.map((guest) => Number(/(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1] ?? 0));
   // Ceph's recovery starts again with each host that returns.
   const healingMs = (spec.ceph?.healingMs ?? defaultCephRecoveryMs) * (1 + rejoins);
-  return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + ceph.rebalancesUntilMs - beganMs);
+  const resyncs = Object.values(spec.nodes).filter(({ redundantStorage }) => redundantStorage?.includes('multipath') !== true);
+  const resyncMs = Math.min(6 * 3_600_000, Math.max(0, ...resyncs.map((node) => node.resyncMs ?? 0)));
+  return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + resyncMs + ceph.rebalancesUntilMs - beganMs);
 }
 
 function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, world }: RunHistory): string | undefined {

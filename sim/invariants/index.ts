@@ -14,6 +14,7 @@ import type { RunHistory } from './history.ts';
 import { checkJournalWrittenFirst, checkTemporaryChangesReverted, checkNoSecretsPrinted } from './journal.ts';
 import { checkNetworkUpdatesSafe } from './network.ts';
 import { checkStorageStaysAvailable } from './storage.ts';
+import { checkNoRebootDuringResync } from './redundant-storage.ts';
 import { checkConfigRespected } from './settings.ts';
 import {
   checkDnsStaysAvailable,
@@ -67,6 +68,7 @@ export const invariants: readonly Invariant[] = [
   { number: 26, name: 'Ceph daemons on old code are reported', findViolation: checkOutdatedCephReported },
   { number: 27, name: 'Ceph daemons stop only when Ceph can spare them', findViolation: checkCephDaemonsStoppedSafely },
   { number: 28, name: 'no OSD is left stopped', findViolation: checkNoOsdLeftStopped },
+  { number: 29, name: 'no node is rebooted while the copy on another node is catching up', findViolation: checkNoRebootDuringResync },
 ];
 
 /** Returns one line for each invariant that was broken. */

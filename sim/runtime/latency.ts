@@ -44,7 +44,9 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
     case 'grep':
       return argv[2] === '.' || argv.includes('/etc/network/interfaces') || isBackupQuery(argv) ? 0 : latencies.localMs;
     case 'find':
-      return isBackupQuery(argv) ? 0 : latencies.localMs;
+      return isBackupQuery(argv) || argv[1] === '/proc/drbd' ? 0 : latencies.localMs;
+    case 'zpool':
+      return argv[1] === 'list' ? 0 : latencies.localMs;
     case 'stat':
       return argv[3]?.startsWith('/sys/') === true ? 0 : latencies.localMs;
     default:

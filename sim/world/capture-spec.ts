@@ -47,7 +47,7 @@ function captureNodeSpec(node: SimNode, { storages }: World): NodeSpec {
 function captureGuestSpec(guest: SimGuest, spec: GuestSpec | undefined, nowMs: number): GuestSpec {
   const { lock: _lock, replicas: _replicas, ...rest } = spec ?? { on: guest.node };
   const replicas = Object.fromEntries(
-    [...guest.replicas].map(([node, { syncedAtMs, ...replica }]) => [
+    [...guest.replicas].map(([node, { syncedAtMs, failedAttempts: _failedAttempts, ...replica }]) => [
       node,
       { ...replica, ...(syncedAtMs === undefined ? {} : { ageMs: Math.max(0, nowMs - syncedAtMs) }) },
     ]),

@@ -96,6 +96,16 @@ export interface NodeSpec {
   readonly dpkgAudit?: string;
   readonly fileSystems?: Readonly<Record<string, FileSystemSpec>>;
   readonly zfs?: 'absent' | 'healthy' | 'degraded';
+  /** The node's ZFS pools. The default is `rpool`. */
+  readonly zfsPools?: readonly string[];
+  /** These ZFS pools were imported by hand, so they are missing after a boot. */
+  readonly zfsPoolsLostAtBoot?: readonly string[];
+  /** The storage systems that the node uses. A storage of type `drbd` implies DRBD. */
+  readonly redundantStorage?: readonly ('drbd' | 'multipath' | 'glusterfs')[];
+  /** How long after a boot the node's DRBD copy or GlusterFS brick is out of date, or its second path is missing. */
+  readonly resyncMs?: number;
+  /** True if the node's DRBD disk, GlusterFS brick or second path has failed for good. */
+  readonly redundancyFailed?: boolean;
   /** The IDs of the node's Ceph OSDs. */
   readonly osds?: readonly number[];
   readonly failedUnits?: readonly string[];

@@ -1,6 +1,7 @@
 /** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { redundancySystems } from '../model/cluster/storage-redundancy.ts';
 import { guestPolicies } from '../model/guests/evacuation-method.ts';
 import { parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { certificateSchema, isPublicCaName } from './sections/certificates.ts';
@@ -248,6 +249,12 @@ const keysSchema = z.strictObject({
     .describe(
       'Ceph health codes that do not stop a run, such as `OSD_NEARFULL`, in addition to those that proxroll always treats as harmless. Codes of errors are allowed too. Whatever is listed, no OSD is stopped while another is down, placement groups are not clean, `nodown` or `noup` is set, or `ceph osd ok-to-stop` refuses.',
     ),
+  unchecked_storage: z
+    .array(z.enum(redundancySystems))
+    .default([])
+    .describe(
+      'Storage systems whose redundancy proxroll neither checks before a reboot nor waits for afterwards: `drbd`, `multipath` or `glusterfs`. A node can then reboot while it holds the only up-to-date copy of a disk.',
+    ),
   hold_paths: holdPathsSchema
     .default(['/etc/proxroll/hold'])
     .describe('A node on which one of these files exists is not patched. The text in the file is shown as the reason.'),
@@ -303,7 +310,7 @@ const keysSchema = z.strictObject({
         60,
         1,
         unlimited,
-        'How many minutes old the last replication may be when a guest migrates to the node that holds its replica.',
+        'A replica that is older than this many minutes is synced before its guest migrates to it. If its replication job is failing, the guest cannot migrate there.',
       ),
       clock_offset_ms: integerKey(
         2000,

@@ -88,6 +88,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   ),
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
   ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
+  glusterBricksQuery: () => ['gv0'],
   guestAgentSettingQuery: () => [101],
   processCommandLineQuery: () => [101],
   guestStatusQuery: () => [guest],

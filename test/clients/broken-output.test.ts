@@ -19,6 +19,10 @@ const mayBeSilent = new Set([
   'debPublishTimesQuery',
   ...[
     'dpkgAuditQuery',
+    'drbdResourcesQuery',
+    'multipathDevicesQuery',
+    'redundancySystemsQuery',
+    'zpoolNamesQuery',
     'pvestatdStatusQuery',
     'runningContainersQuery',
     'dockerContainersQuery',
@@ -80,6 +84,7 @@ const mayBeAnything = new Set([
   'rebootRequiredFileQuery',
   'rebootRequiredPackagesQuery',
   'hasSdnConfigQuery',
+  'zpoolNamesQuery',
   'zpoolStatusQuery',
 ]);
 

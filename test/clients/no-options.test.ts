@@ -27,6 +27,8 @@ import { omvApplyModulesArgv } from '../../src/stages/machines/clients/openmedia
 import * as guestTool from '../../src/clients/proxmox/guests/qm-pct.ts';
 import * as plainJob from '../../src/stages/os-patching/clients/detached-job.ts';
 import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
+import { glusterBricksQuery } from '../../src/stages/pve/clients/redundancy/glusterfs.ts';
+import { scheduleReplicationNow } from '../../src/stages/pve/clients/replication.ts';
 import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
@@ -64,6 +66,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
   aptInstallArgv: [(word) => apt.aptInstallArgv(word)],
   aptRemoveArgv: [(word) => apt.aptRemoveArgv([word])],
+  glusterBricksQuery: [glusterBricksQuery],
+  scheduleReplicationNow: [(word) => scheduleReplicationNow(at, word)],
   btrfsDeviceErrorsQuery: [arrays.btrfsDeviceErrorsQuery],
   btrfsMissingBytesQuery: [arrays.btrfsMissingBytesQuery],
   btrfsScrubRunningQuery: [arrays.btrfsScrubRunningQuery],

@@ -1,10 +1,11 @@
 /**
  * Simulates the `find` commands that proxroll runs. They list installed kernels, new conffile versions, apt's input files,
- * cached archives, DKMS modules, backup logs and outdated QEMU processes.
+ * cached archives, DKMS modules, backup logs, outdated QEMU processes and signs of DRBD, multipath and GlusterFS.
  */
 import { createHash } from 'node:crypto';
 import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
 import { listDkmsModuleFiles } from '../../packages/dkms.ts';
+import { printRedundancyPaths } from '../storage/redundant-storage.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 const dayMs = 86_400_000;
@@ -33,6 +34,7 @@ export function simulateFind(process: SimProcess): number {
     process.out(...[...buildVzdumpLogs(process.node, process.world)].map(([name, { atMs }]) => `${name} ${(atMs / 1000).toFixed(10)}`));
     return 0;
   }
+  if (folder === '/proc/drbd') return printRedundancyPaths(process);
   if (folder === '/etc') {
     process.out(...[...process.node.apt.keptConffiles].map(([path, atMs]) => `${path} ${(atMs / 1000).toFixed(10)}`));
     return 0;

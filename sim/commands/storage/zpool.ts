@@ -1,9 +1,18 @@
-/** Simulates `zpool status -x`, which reports whether all pools are healthy. */
+/** Simulates `zpool status -x`, which reports whether all pools are healthy, and `zpool list`. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateZpool(process: SimProcess): number {
+  if (process.argv[1] === 'list') return printPoolNames(process);
   if (process.argv[1] !== 'status') return process.fail(2, `unrecognized command '${process.argv[1] ?? ''}'`);
   process.write(statusOutputs[process.node.zfs]);
+  return 0;
+}
+
+function printPoolNames(process: SimProcess): number {
+  const { node, world } = process;
+  const { zfsPools = ['rpool'], zfsPoolsLostAtBoot = [] } = node.spec;
+  const hasBooted = node.bootedAtMs > world.beganMs;
+  if (node.zfs !== 'absent') process.out(...zfsPools.filter((pool) => !hasBooted || !zfsPoolsLostAtBoot.includes(pool)));
   return 0;
 }
 

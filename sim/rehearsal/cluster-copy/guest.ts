@@ -58,11 +58,12 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
 function buildReplicaSpecs({ replicas }: GuestFacts, takenAtMs: number): GuestSpec['replicas'] {
   if (replicas === undefined || !replicas.known || replicas.value.length === 0) return undefined;
   return Object.fromEntries(
-    replicas.value.map(({ target, lastSyncS, switchedOff }) => [
+    replicas.value.map(({ target, lastSyncS, switchedOff, isFailing }) => [
       target,
       {
         ...(lastSyncS.known && lastSyncS.value > 0 ? { ageMs: Math.max(0, takenAtMs - lastSyncS.value * 1000) } : {}),
         ...(switchedOff === undefined ? {} : { disabled: switchedOff }),
+        ...(isFailing === undefined ? {} : { error: 'the last attempt failed' }),
       },
     ]),
   );

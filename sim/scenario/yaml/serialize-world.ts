@@ -35,6 +35,7 @@ const durationKeys: Readonly<Record<string, string>> = {
   shutdownMs: 'shutdown-time',
   startMs: 'start-time',
   healingMs: 'healing-time',
+  resyncMs: 'resync-time',
   rebalancingMs: 'rebalancing-time',
   ageMs: 'age',
   backupAgeMs: 'backup-age',

@@ -129,6 +129,8 @@ export const commandTimeoutsMs = {
   journal: 60_000,
   /** zpool may block on an unresponsive disk. */
   zpool: 60_000,
+  /** This covers DRBD, multipath and GlusterFS. GlusterFS inspects every file that may need healing before it answers. */
+  storageRedundancy: 60_000,
   /** ceph waits 10 s for its monitors and may hang after that. */
   ceph: 45_000,
   /** The timeout for a write to `/etc/pve`, which has to be replicated to all cluster members. */

@@ -4,6 +4,7 @@
  */
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
+import type { RedundantStorageFacts } from './storage-redundancy.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { QueryResult } from '../query-result.ts';
 
@@ -82,6 +83,10 @@ export interface HostFacts {
   readonly subscribed: QueryResult<boolean>;
   readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
   readonly zfs: QueryResult<ZfsHealth>;
+  /** The names of the imported ZFS pools. */
+  readonly zfsPools?: QueryResult<readonly string[]>;
+  /** The state of DRBD, multipath and GlusterFS. It is missing if the node uses none of them. */
+  readonly redundancy?: QueryResult<readonly RedundantStorageFacts[]>;
   readonly failedUnits: QueryResult<readonly string[]>;
   /** The result of `systemctl is-active` for each of the node's essential units. */
   readonly services: QueryResult<Readonly<Record<string, string>>>;
@@ -273,10 +278,10 @@ export interface ZfsPoolFacts {
   /** The ZFS state, such as `ONLINE`, `DEGRADED` or `SUSPENDED`. */
   readonly state: string;
   /**
-   * The pool's health. `whole` means that all data devices are online without errors, `healing` means that a device is being resilvered,
-   * and `sick` covers every other case.
+   * The pool's health. `whole` means that all data devices are online without errors, `repaired` that ZFS has corrected checksum errors
+   * on them, and `healing` that a device is being resilvered. `sick` covers every other case.
    */
-  readonly condition: 'whole' | 'healing' | 'sick';
+  readonly condition: 'whole' | 'repaired' | 'healing' | 'sick';
   /** The `status` and `action` texts from ZFS, each as one line. They may be empty. */
   readonly status: string;
   readonly action: string;

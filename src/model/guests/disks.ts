@@ -8,7 +8,7 @@ import type { ClusterState, StorageFacts } from '../cluster/cluster-state.ts';
 export interface DiskMigrationLimits {
   /** The largest total of one guest's local disks that may be copied, in GiB. */
   readonly copied_disks_gib?: number;
-  /** The maximum age of a replica's last sync, in minutes. */
+  /** A replica whose last sync is older than this many minutes is synced before its guest migrates. */
   readonly replica_age_minutes?: number;
 }
 
@@ -103,13 +103,21 @@ export function findReplicaObstacles(
   return replica === undefined ? ['it has no replica there'] : checkReplicaAge(replica, cluster.takenAtMs, limits);
 }
 
-function checkReplicaAge({ lastSyncS, switchedOff }: ReplicaFacts, nowMs: number, limits: DiskMigrationLimits): readonly string[] {
+function checkReplicaAge(
+  { lastSyncS, switchedOff, isFailing }: ReplicaFacts,
+  nowMs: number,
+  limits: DiskMigrationLimits,
+): readonly string[] {
   if (switchedOff === true) return ['its replica on that node is out of date (replication is disabled)'];
   if (!lastSyncS.known) return [`the age of its replica on that node is unknown (${lastSyncS.why})`];
   if (lastSyncS.value === 0) return ['its replica on that node was never synced'];
-  const ageMs = nowMs - lastSyncS.value * 1000;
-  const limit = limits.replica_age_minutes ?? defaultDiskMigrationLimits.replica_age_minutes;
-  return ageMs > limit * 60_000 ? [`its replica on that node is ${formatDuration(ageMs)} old, but the limit is ${limit} min`] : [];
+  // A stale replica whose job works is no obstacle, because the run syncs it before the migration.
+  if (isFailing !== true || !isReplicaStale(lastSyncS.value, nowMs, limits)) return [];
+  return [`its replica on that node is ${formatDuration(nowMs - lastSyncS.value * 1000)} old, and its replication job is failing`];
+}
+
+export function isReplicaStale(lastSyncS: number, nowMs: number, limits: DiskMigrationLimits): boolean {
+  return nowMs - lastSyncS * 1000 > (limits.replica_age_minutes ?? defaultDiskMigrationLimits.replica_age_minutes) * 60_000;
 }
 
 export function isOnSharedStorage(volume: GuestVolume, node: string, storages: QueryResult<readonly StorageFacts[]>): boolean {

@@ -41,14 +41,15 @@ export interface GuestFacts {
 }
 
 export interface ReplicaFacts {
+  /** The ID of the replication job, such as `101-0`. It is missing in data that 0.3.0 or an earlier release saved. */
+  readonly job?: string;
   readonly target: string;
   /** The time of the last sync in seconds since the epoch, or 0 if it has never synced. */
   readonly lastSyncS: QueryResult<number>;
-  /**
-   * True if the replication job is disabled. A job that merely failed is not flagged, because jobs fail whenever their target reboots and a
-   * migration runs a sync first anyway.
-   */
+  /** True if the replication job is disabled. */
   readonly switchedOff?: true;
+  /** True if the job's last attempt failed, which also happens whenever its target reboots. */
+  readonly isFailing?: true;
 }
 
 /** The run state of a guest. `odd` stands for any other QEMU state, such as `io-error` or `prelaunch`; such a guest is never migrated. */

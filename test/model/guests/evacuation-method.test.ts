@@ -90,7 +90,17 @@ const judged: readonly [obligation: string, guest: GuestFacts, method: Evacuatio
     ],
     ['disks with snapshots are not copied live', guest(101, withSnapshot), 'disk-migration', usual, /it has snapshots \(before\)/],
     ['a fresh replica is followed', guest(101, { ...onLocal, replicas }), 'replica-migration', usual, 'free'],
-    ['an old replica is not', guest(101, { ...onLocal, replicas: old }), 'replica-migration', usual, /2 h old, but the limit is 60 min/],
+    ['a stale replica is followed if its job works', guest(101, { ...onLocal, replicas: old }), 'replica-migration', usual, 'free'],
+    [
+      'a stale replica is not followed if its job is failing',
+      guest(101, {
+        ...onLocal,
+        replicas: knownValue([{ target: 'pve2', lastSyncS: knownValue(takenAtMs / 1000 - 7200), isFailing: true }]),
+      }),
+      'replica-migration',
+      usual,
+      /2 h old, and its replication job is failing/,
+    ],
     [
       'replicas of unknown age are not',
       guest(101, { ...onLocal, replicas: unknownValue('pvesr did not answer') }),

@@ -155,7 +155,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   zfs: {
     means: 'A ZFS pool is degraded or resilvering. It may not survive a reboot.',
     fix: '`zpool status` shows the affected disk and the fix. If the pool is resilvering, wait; a run in progress waits automatically.',
-    more: 'Pools that only lack newer features count as healthy. A notice about a pool whose disks are all online is only informational. One example is a hostid left from an earlier installation: export and import the pool, or for the root pool run `zgenhostid -f "$(hostid)"` and `update-initramfs -u -k all`, then reboot.',
+    more: 'Pools that only lack newer features count as healthy. Checksum errors that ZFS has repaired are a warning. A notice about a pool whose disks are all online is only informational. One example is a hostid left from an earlier installation: export and import the pool, or for the root pool run `zgenhostid -f "$(hostid)"` and `update-initramfs -u -k all`, then reboot.',
+  },
+  'storage-redundancy': {
+    means: 'DRBD, multipath or GlusterFS is in use on a node, and it is degraded, still syncing, or its state cannot be read.',
+    fix: 'Run `drbdsetup status`, `multipath -ll` or `gluster volume heal VOLUME info summary` on that node, and fix what it reports. A run in progress waits for a sync automatically.',
+    more: 'This blocks the run only if the node will be drained or rebooted. A failed multipath path is only a warning, and so is a degraded DRBD resource that keeps an up-to-date copy and a majority without the node. To skip this check for one of the systems, list it in `unchecked_storage`.',
   },
   dpkg: {
     means: 'A package is half installed, or another program is installing packages.',

@@ -24,6 +24,7 @@ import { checkRepositories, checkSubscription } from './nodes/repositories.ts';
 import { createPreflightContext, type PreflightCheck, type PreflightScope } from './check-context.ts';
 import { checkStorageOutagesDuringReboot, addStorageConsumerWarnings } from './cluster/storage-servers.ts';
 import { checkStorages, checkZfs } from './nodes/storages.ts';
+import { checkStorageRedundancy } from './nodes/storage-redundancy.ts';
 import { checkBackupServer, checkRunningTasks } from './nodes/tasks.ts';
 import { checkOutdatedProcesses, checkFailedUnits, checkEssentialNodeServices } from './nodes/services.ts';
 import { checkCorosyncConfig, checkNodeClocksInSync, checkPveVersions } from './cluster/consistency.ts';
@@ -63,6 +64,7 @@ export const preflightChecks = [
   ['boot-space', checkBootPartitionSpace],
   ['archive-space', checkAptCacheSpace],
   ['zfs', checkZfs],
+  ['storage-redundancy', checkStorageRedundancy],
   ['dpkg', checkDpkgDatabaseConsistent],
   ['repositories', checkRepositories],
   ['subscription', checkSubscription],

@@ -1,5 +1,12 @@
-/** Reads the state of storage replication from the source node. */
-import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+/** Reads and starts the storage replication jobs of a source node. */
+import {
+  assertNotCliOption,
+  mutatingCommand,
+  readOnlyCommand,
+  runCommandOrThrow,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../../clients/core/command.ts';
 import { nonEmptyLines, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 export interface ReplicationState {
@@ -7,6 +14,9 @@ export interface ReplicationState {
   readonly job: string;
   /** The Unix time of the last synchronisation, or 0 if the job has never run. */
   readonly lastSyncS: number;
+  /** The number of attempts that have failed since the last success. */
+  readonly failCount: number;
+  readonly isSyncing: boolean;
 }
 
 /**
@@ -22,12 +32,23 @@ export const replicationStateQuery: Query<readonly ReplicationState[]> = textQue
     // pvesr prints the heading even if there are no jobs.
     if (head === undefined || !/^JobID\s/.test(head)) throw createUnparsableOutputError(source, 'the heading', head);
     return lines.flatMap((line): ReplicationState[] => {
-      const [, job, last] = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+\d+\s+\S/.exec(line) ?? [];
+      const [, job, last, failures, state] = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+(\d+)\s+(\S+)/.exec(line) ?? [];
       const lastSyncS = last === undefined ? undefined : parseSyncTime(last);
-      return job === undefined || lastSyncS === undefined ? [] : [{ job, lastSyncS }];
+      return job === undefined || lastSyncS === undefined
+        ? []
+        : [{ job, lastSyncS, failCount: Number(failures), isSyncing: state === 'SYNCING' }];
     });
   },
 );
+
+/**
+ * Makes a job due, so that the node's scheduler starts it within a minute. The job's schedule stays as it is.
+ *
+ * @throws CommandFailedError, ShellError
+ */
+export async function scheduleReplicationNow(source: HostShell, job: string): Promise<void> {
+  await runCommandOrThrow(source, mutatingCommand(commandTimeoutsMs.guestTool, 'pvesr', 'schedule-now', assertNotCliOption(job)));
+}
 
 /** pvesr prints a time such as `2026-03-01_04:00:00`, or `-` for never. */
 function parseSyncTime(text: string): number | undefined {

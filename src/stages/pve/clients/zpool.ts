@@ -2,7 +2,8 @@
 import type { ZfsHealth, ZfsPoolFacts } from '../../../model/cluster/node.ts';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
+import type { CommandResult } from '../../../ports/shell.ts';
+import { nonEmptyLines, rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
 /**
  * Reads the health of the node's ZFS pools. The result is `absent` if the node has no pools, no ZFS kernel module or no `zpool` command.
@@ -13,12 +14,9 @@ import { rawQuery, createUnparsableOutputError, type Query } from '../../../clie
 export const zpoolStatusQuery: Query<ZfsHealth> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.zpool, 'zpool', 'status', '-x'),
   (result, source, fail) => {
-    if (result.exitCode === 127) return { kind: 'absent' };
+    if (isZfsUnavailable(result)) return { kind: 'absent' };
+    if (result.exitCode !== 0) throw fail();
     const text = result.stdout.trim();
-    if (result.exitCode !== 0) {
-      if (text === '' && /ZFS modules (are not|cannot be) loaded/.test(result.stderr)) return { kind: 'absent' };
-      throw fail();
-    }
     if (text === 'all pools are healthy') return { kind: 'healthy' };
     // Some versions of zpool print "no pools available" to stderr instead of stdout.
     if (/^no pools available/.test(text === '' ? result.stderr : text)) return { kind: 'absent' };
@@ -34,6 +32,27 @@ export const zpoolStatusQuery: Query<ZfsHealth> = rawQuery(
 );
 
 /**
+ * Lists the imported pools. `zpool status -x` cannot show that a pool is missing, because it only reports on imported ones.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
+export const zpoolNamesQuery: Query<readonly string[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.zpool, 'zpool', 'list', '-H', '-o', 'name'),
+  (result, source, fail) => {
+    if (isZfsUnavailable(result)) return [];
+    if (result.exitCode !== 0) throw fail();
+    const names = nonEmptyLines(result.stdout).filter((line) => line !== 'no pools available');
+    if (names.some((name) => !/^[a-z][\w.: -]*$/i.test(name)))
+      throw createUnparsableOutputError(source, 'the names of the pools', result.stdout);
+    return names;
+  },
+);
+
+function isZfsUnavailable({ exitCode, stdout, stderr }: CommandResult): boolean {
+  return exitCode === 127 || (exitCode !== 0 && stdout.trim() === '' && /ZFS modules (are not|cannot be) (auto-)?loaded/.test(stderr));
+}
+
+/**
  * Parses the `zpool status` output for one pool. ZFS prints only one status message, so a hostid mismatch or a resilver can hide a lost
  * disk. The pool's condition is therefore derived from its state, its devices and its errors instead of from that message.
  */
@@ -47,12 +66,14 @@ function parsePool(text: string): ZfsPoolFacts {
   const descriptions = (disks.length > 0 ? disks : unhealthy).map(({ description }) => description);
   const state = field('state');
   const resilvers = /^resilver\b.* in progress/.test(field('scan'));
-  const isHealthy =
-    state === 'ONLINE' && unhealthy.every(({ isSpare }) => isSpare) && devices.length > 0 && field('errors') === 'No known data errors';
+  const faulty = unhealthy.filter(({ isSpare }) => !isSpare);
+  const isIntact =
+    state === 'ONLINE' && faulty.every(({ isRepaired }) => isRepaired) && devices.length > 0 && field('errors') === 'No known data errors';
+  const intactCondition = faulty.length === 0 ? 'whole' : 'repaired';
   return {
     name: field('pool'),
     state,
-    condition: resilvers && /^(ONLINE|DEGRADED)$/.test(state) ? 'healing' : isHealthy ? 'whole' : 'sick',
+    condition: resilvers && /^(ONLINE|DEGRADED)$/.test(state) ? 'healing' : isIntact ? intactCondition : 'sick',
     status: field('status'),
     action: field('action'),
     seen: resilvers ? field('scan') : [...descriptions, ...(/^No known/.test(field('errors')) ? [] : [field('errors')])].join(', '),
@@ -69,6 +90,11 @@ interface PoolDevice {
   /** The device's name and state, and its error counts if there are any. */
   readonly description: string;
   readonly isHealthy: boolean;
+  /**
+   * The device is an online disk with fewer than a thousand checksum errors and no other errors. An error that ZFS could not repair
+   * is also counted on the disk's group, and listed as a data error.
+   */
+  readonly isRepaired: boolean;
   readonly isGroup: boolean;
   /** The device is a read cache or a spare disk, so it holds no unique data. */
   readonly isSpare: boolean;
@@ -89,11 +115,13 @@ function parseDevices(text: string): readonly PoolDevice[] {
     }
     const counts = rest.slice(0, 3);
     const hasErrors = counts.some((count) => /^\d/.test(count) && count !== '0');
+    const isGroup = depth(lines[index + 1]) > depth(line);
     return [
       {
         description: `${name} ${state}${hasErrors ? ` (${counts[0] ?? 0} read, ${counts[1] ?? 0} write and ${counts[2] ?? 0} checksum errors)` : ''}`,
         isHealthy: !hasErrors && /^(ONLINE|AVAIL)$/.test(state),
-        isGroup: depth(lines[index + 1]) > depth(line),
+        isRepaired: !isGroup && state === 'ONLINE' && /^0 0 \d{1,3}$/.test(counts.join(' ')),
+        isGroup,
         isSpare: heading === 'cache' || heading === 'spares',
       },
     ];

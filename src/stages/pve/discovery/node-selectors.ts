@@ -6,6 +6,7 @@ import { mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import { listRunningCephDaemons, type PresentCephFacts } from '../../../model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
+import { buildStorageBaseline } from './storage-redundancy.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
 export function buildNodeHealthBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
@@ -33,6 +34,7 @@ export function buildNodeHealthBaseline(name: string, cluster: ClusterState): No
     ...(facts.kernelErrors.known ? { kernelErrors: facts.kernelErrors.value } : {}),
     ...(facts.clockSynchronised.known ? { clockSynchronised: facts.clockSynchronised.value } : {}),
     ...(ceph === undefined ? {} : { cephDaemons: listRunningCephDaemons(ceph).filter(({ host }) => host === name) }),
+    ...buildStorageBaseline(facts),
     onBoot: listActiveGuests(cluster, name)
       .filter((guest) => guest.ha === undefined && guest.config.known && guest.config.value.onBoot)
       .map(({ vmid }) => vmid),

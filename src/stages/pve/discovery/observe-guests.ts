@@ -113,9 +113,11 @@ function buildReplicaFacts(
     guestJobs.map(({ id, target, enabled }): ReplicaFacts => {
       const state = states.value.find(({ job }) => job === id);
       return {
+        job: id,
         target,
         lastSyncS: state === undefined ? unknownValue(`pvesr does not list job ${id}`) : knownValue(state.lastSyncS),
         ...(enabled ? {} : { switchedOff: true }),
+        ...(state !== undefined && state.failCount > 0 ? { isFailing: true } : {}),
       };
     }),
   );

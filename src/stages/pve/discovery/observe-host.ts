@@ -67,7 +67,9 @@ import {
   hasSdnConfigQuery,
   isWatchdogUnstoppableQuery,
 } from '../clients/boot/soft-reboot.ts';
-import { zpoolStatusQuery } from '../clients/zpool.ts';
+import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
+import { redundancySystemsQuery } from '../clients/redundancy/facts.ts';
+import { readStorageRedundancyFacts } from './storage-redundancy.ts';
 import { readKexecBootHistory } from './quick-boot-history.ts';
 import { getAptCacheFreeBytes, getConfiguredRebootMethod } from './node-selectors.ts';
 import { gib } from '../../../model/text/format.ts';
@@ -152,6 +154,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     madeBackups,
     taskHistory,
     upFor,
+    redundancySystems,
     ...facts
   } = rest;
   const uptimeS = mapQueryResult(upFor, ({ programsS }) => programsS);
@@ -169,6 +172,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     backups: buildBackupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
     ...omitUndefined({ dkms: await readDkmsModuleFacts(target, installed) }),
+    ...(await readStorageRedundancyFacts(target, redundancySystems, config)),
     ...(await readNeedrestart(target, installed, changed)),
     ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
       ? {}
@@ -203,6 +207,8 @@ const slowerQueries = {
   subscribed: hasSubscriptionKeyQuery,
   fileSystems: nodeFileSystemsQuery,
   zfs: zpoolStatusQuery,
+  zfsPools: zpoolNamesQuery,
+  redundancySystems: redundancySystemsQuery,
   kernelErrors: kernelErrorsQuery,
   kernelBuffer: dmesgErrorsQuery,
 };

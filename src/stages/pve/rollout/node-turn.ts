@@ -21,6 +21,7 @@ import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 import { predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { decideReboot } from '../plan/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
+import { syncReplicasBeforeDrain, syncReplicasBeforeReturn } from '../migration/replica-sync.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import {
   freshClusterStateMaxAgeMs,
@@ -80,7 +81,11 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
       freshClusterStateMaxAgeMs,
       await getMaxWaitBeforeRebootMs(node, context),
     );
-  for (const steps of groupConcurrentSteps(after.steps)) await executeStepsConcurrently(steps, context);
+  for (const steps of groupConcurrentSteps(after.steps)) {
+    if (steps.some(({ id, kind }) => kind === 'return' && context.state().steps.get(id)?.status === 'waiting'))
+      await syncReplicasBeforeReturn(node, context);
+    await executeStepsConcurrently(steps, context);
+  }
   await waitForRestartedGuestsOrPause(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({
@@ -118,6 +123,7 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
   await assertEnoughTimeToPatchNode(node, context);
+  await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertEnoughTimeToPatchNode(node, context);

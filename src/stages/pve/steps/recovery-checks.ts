@@ -73,7 +73,9 @@ function listPoolProblems(node: string, zfs: ZfsHealth): readonly string[] {
   if (zfs.kind !== 'unhealthy') return [];
   const { pools = [], text } = zfs;
   if (pools.length === 0) return [`ZFS on ${node}: ${text}`];
-  return pools.filter(({ condition }) => condition !== 'whole').map((pool) => `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`);
+  return pools
+    .filter(({ condition }) => condition !== 'whole' && condition !== 'repaired')
+    .map((pool) => `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`);
 }
 
 export function countResilveringPools(zfs: QueryResult<ZfsHealth>): number {

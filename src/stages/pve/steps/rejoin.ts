@@ -11,7 +11,7 @@ import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
-import { zpoolStatusQuery } from '../clients/zpool.ts';
+import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
@@ -25,6 +25,7 @@ import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
 import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
 import { checkCephRecovery, type CephRecoveryStatus } from './ceph-recovery.ts';
 import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
+import { checkRedundancyRecovery, listMissingZfsPools } from './storage-recovery.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   listStoppedOnbootGuests,
@@ -59,19 +60,22 @@ export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
 async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult> {
   const cached = await reuseResultUntilBroadcast(step, context);
   if (cached !== undefined) return cached;
-  const [nodeView, clusterView, ha, ceph] = await Promise.all([
+  const [nodeView, clusterView, ha, ceph, redundancy] = await Promise.all([
     checkNode(step, context),
     checkClusterView(step, context),
     checkHaRecovery(step.node, context),
     checkCephAfterTurn(step, context),
+    checkRedundancyRecovery(step.node, step.before, context),
   ]);
-  const problems = [...nodeView.problems, ...clusterView.problems, ...ha.problems, ...ceph.problems];
+  const problems = [...nodeView.problems, ...clusterView.problems, ...ha.problems, ...ceph.problems, ...redundancy.problems];
   if (problems.length > 0) {
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
-    const isOnlyHealing = problems.length === nodeView.resilveringCount + (ceph.heals ? 1 : 0);
+    const isOnlyHealing =
+      problems.length === nodeView.resilveringCount + (ceph.heals ? 1 : 0) + (redundancy.healingSystem === undefined ? 0 : 1);
+    const healingSystem = ceph.heals ? 'Ceph' : (redundancy.healingSystem ?? 'ZFS');
     const awaitsOnlyBroadcast = problems.length === clusterView.problems.length && !isBroadcastWaitOver(step, context);
-    const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, ceph.heals ? 'Ceph' : 'ZFS', problems, context));
+    const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, healingSystem, problems, context));
     const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
     const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
@@ -79,7 +83,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const answer: StepProbeResult = {
       yes: false,
       seen,
-      ...omitUndefined({ next: ha.next ?? findKexecRecoveryAdvice(step.node, context) }),
+      ...omitUndefined({ next: ha.next ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.next }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
       ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
     };
@@ -162,11 +166,12 @@ interface NodeCheckResult {
 }
 
 async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
-  const { kernelErrors, configuredLinks, ...now } = await runQueries(getHostShell(context, node), {
+  const { kernelErrors, configuredLinks, zfsPools, ...now } = await runQueries(getHostShell(context, node), {
     services: pveServiceStatesQuery,
     failed: failedUnitsQuery,
     audit: dpkgAuditQuery,
     zfs: zpoolStatusQuery,
+    zfsPools: zpoolNamesQuery,
     quorum: quorumQuery,
     pmxcfs: pmxcfsWritableQuery,
     links: activeInterfaceNamesQuery,
@@ -184,7 +189,7 @@ async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: Run
     now,
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context).length > 0,
-  );
+  ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
   const recovering = { resilveringCount: countResilveringPools(now.zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
   if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };

@@ -1,32 +1,36 @@
 /** Sets the limits for waiting until redundant storage has recovered, and warns if that takes long. */
 import type { RunContext } from '../../../engine/run-context.ts';
+import { redundancyStatusCommands, redundancySystemTitles } from '../../../model/cluster/storage-redundancy.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 
-/** Ceph recovery and ZFS resilvering can take hours on slow disks, and no other node may go down until they finish. */
+/** Ceph recovery, ZFS resilvering and other resyncs can take hours on slow disks, and no other node may go down until they finish. */
 export const healingTimeoutMs = 6 * 3_600_000;
 /**
- * If Ceph or ZFS is still recovering after this time, the user is warned and polling slows down, because each poll costs seconds of CPU
+ * If the storage is still recovering after this time, the user is warned and polling slows down, because each poll costs seconds of CPU
  * time.
  */
 const healingWarningDelayMs = 5 * 60_000;
 export const healingPollIntervalMs = 30_000;
 
+const systemTitles = { Ceph: 'Ceph', ZFS: 'ZFS', ...redundancySystemTitles } as const;
+const statusCommands = { ZFS: 'zpool status', ...redundancyStatusCommands } as const;
+
 /**
- * Warns once per step that Ceph or ZFS is slow to recover.
+ * Warns once per step that a storage system is slow to recover.
  *
  * @returns Whether the step has been waiting long enough for that warning.
  */
 export async function warnAboutSlowHealing(
   { id, node }: Pick<Step, 'id' | 'node'>,
-  system: 'Ceph' | 'ZFS',
+  system: keyof typeof systemTitles,
   problems: readonly string[],
   context: RunContext,
 ): Promise<boolean> {
   const { steps, warnings } = context.state();
   const state = steps.get(id);
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
-  const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
+  const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${systemTitles[system]} to recover`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
   // The warning has already been logged if there is any warning about this node since the step began. The step leaves no other warning in
   // place while it waits.
@@ -36,7 +40,7 @@ export async function warnAboutSlowHealing(
       type: 'warned',
       subject: node,
       what: `${what}: ${problems.join('; ')}`,
-      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `zpool status on ${node}`}`,
+      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `${statusCommands[system]} on ${node}`}`,
     });
   return true;
 }

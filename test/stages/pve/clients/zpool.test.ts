@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../../src/clients/core/command.ts';
-import { zpoolStatusQuery } from '../../../../src/stages/pve/clients/zpool.ts';
+import { zpoolNamesQuery, zpoolStatusQuery } from '../../../../src/stages/pve/clients/zpool.ts';
 import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
@@ -13,6 +13,21 @@ test('accepts healthy pools or no pools, but not empty output', () => {
   assert.deepEqual(parsed(zpoolStatusQuery, '', { exitCode: 1, stderr: 'The ZFS modules cannot be loaded.\n' }), { kind: 'absent' });
   assertUnparsable(() => parsed(zpoolStatusQuery, ''), { command: 'zpool status -x', field: /^the state of the pools$/ });
   assert.throws(() => parsed(zpoolStatusQuery, '', { exitCode: 1, stderr: 'cannot open' }), CommandFailedError);
+});
+
+test('treats a node whose ZFS module cannot be auto-loaded as having no pools', () => {
+  const result = {
+    exitCode: 1,
+    stderr: "The ZFS modules cannot be auto-loaded.\nTry running 'modprobe zfs' as root to manually load them.\n",
+  };
+  assert.deepEqual(parsed(zpoolStatusQuery, '', result), { kind: 'absent' });
+  assert.deepEqual(parsed(zpoolNamesQuery, '', result), []);
+});
+
+test('lists the names of the imported pools', () => {
+  assert.deepEqual(parsed(zpoolNamesQuery, 'rpool\nold tank\n'), ['rpool', 'old tank']);
+  assert.deepEqual(parsed(zpoolNamesQuery, 'no pools available\n'), []);
+  assert.throws(() => parsed(zpoolNamesQuery, '', { exitCode: 1, stderr: 'internal error' }), CommandFailedError);
 });
 
 interface PoolStatus {
@@ -80,7 +95,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
   ],
   ['an old hostid hides no lost disk', { ...oldId, state: 'DEGRADED', rows: degraded }, { condition: 'sick', seen: 'sdb3 UNAVAIL' }],
   [
-    'errors that were mended are errors of a disk',
+    'thousands of repaired errors mean that a disk is failing',
     {
       status: 'One or more devices has experienced an unrecoverable error.',
       action:
@@ -88,6 +103,21 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0  3.14K'],
     },
     { condition: 'sick', seen: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)' },
+  ],
+  [
+    'a repaired checksum error leaves the pool usable',
+    { ...oldId, rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0     1  128K repaired'] },
+    { condition: 'repaired', seen: 'sdb3 ONLINE (0 read, 0 write and 1 checksum errors)' },
+  ],
+  [
+    'a write error is not a repaired error',
+    { ...oldId, rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     1     1'] },
+    { condition: 'sick' },
+  ],
+  [
+    'a checksum error of a whole mirror was not repaired',
+    { ...oldId, rows: [mirror[0] ?? '', '  mirror-0  ONLINE       0     0     1', ...mirror.slice(2)] },
+    { condition: 'sick' },
   ],
   [
     'data that is lost is told, though all devices are online',

@@ -70,6 +70,14 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         seen: [seen, status].filter((part) => part !== '').join('; '),
         next: getPoolAdvice(pool),
       };
+    case 'repaired':
+      return {
+        severity: 'warning',
+        subject: node,
+        what: `ZFS has repaired checksum errors in pool ${name} on ${node}`,
+        seen,
+        next: `on ${node}, check the disk with smartctl and replace it if the errors recur; zpool clear ${name} resets the counters`,
+      };
     case 'healing':
       return {
         severity: 'blocker',

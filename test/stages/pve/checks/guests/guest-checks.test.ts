@@ -318,10 +318,11 @@ testCheck('guest-moves', [
     ['blocker', /to pve2, where it has no recent replica/],
   ],
   [
-    'an old replica is none to rely on',
-    replicated([replica('pve2', 7200), replica('pve3')]),
-    ['blocker', /pve2: its replica on that node is 2 h old, but the limit is 60 min/, /on pve1: pvesr status/],
+    'a stale replica whose job is failing blocks the run',
+    replicated([{ ...replica('pve2', 7200), isFailing: true }, replica('pve3')]),
+    ['blocker', /pve2: its replica on that node is 2 h old, and its replication job is failing/, /on pve1: pvesr status/],
   ],
+  ['a stale replica whose job works does not block the run', replicated([replica('pve2', 7200), replica('pve3')]), 'nothing'],
   [
     'nor is one that is switched off',
     replicated([{ ...replica('pve2'), switchedOff: true }, replica('pve3')]),

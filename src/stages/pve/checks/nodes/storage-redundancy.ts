@@ -1,0 +1,86 @@
+/** Checks that DRBD, multipath and GlusterFS can spare a node. */
+import {
+  assessVolumeRebootRisk,
+  describeUnhealthyMembers,
+  formatVolumeTitle,
+  type VolumeRebootRisk,
+} from '../../../../gates/storage-redundancy.ts';
+import {
+  redundancyStatusCommands,
+  redundancySystemTitles,
+  type RedundancySystem,
+  type RedundantStorageFacts,
+  type RedundantVolume,
+} from '../../../../model/cluster/storage-redundancy.ts';
+import { buildReadFailureFinding, type FindingWithoutCheckName, type PreflightCheck } from '../check-context.ts';
+
+/** A problem blocks the run only if the node will be drained or rebooted. */
+export const checkStorageRedundancy: PreflightCheck = ({ hosts, willEvacuate }) =>
+  hosts.flatMap(({ node, facts: { redundancy } }): readonly FindingWithoutCheckName[] => {
+    if (redundancy === undefined) return [];
+    const findings = redundancy.known
+      ? redundancy.value.flatMap((storage) => checkStorageSystem(node, storage))
+      : [buildReadFailureFinding(node, `cannot determine whether ${node} uses DRBD, multipath or GlusterFS`, redundancy.why)];
+    return willEvacuate(node) ? findings : findings.map((finding) => ({ ...finding, severity: 'warning' }));
+  });
+
+type ReportedRisk = Exclude<VolumeRebootRisk, 'none'>;
+
+/** Volumes with the same risk share one finding, because a failed peer affects all of them and LINSTOR has a resource for each disk. */
+function checkStorageSystem(node: string, { system, volumes }: RedundantStorageFacts): readonly FindingWithoutCheckName[] {
+  if (!volumes.known) {
+    const what = `cannot read the state of ${redundancySystemTitles[system]} on ${node}`;
+    return [{ severity: 'unknown', subject: node, what, seen: volumes.why, next: formatRepairAdvice(node, system) }];
+  }
+  const risks: readonly ReportedRisk[] = ['last-copy', 'quorum', 'syncing', 'degraded', 'not-redundant'];
+  return risks.flatMap((risk) => {
+    const [first, ...others] = volumes.value.filter((volume) => assessVolumeRebootRisk(system, volume) === risk);
+    return first === undefined ? [] : [describeRisk(node, system, risk, first, others.length)];
+  });
+}
+
+function describeRisk(
+  node: string,
+  system: RedundancySystem,
+  risk: ReportedRisk,
+  volume: RedundantVolume,
+  otherCount: number,
+): FindingWithoutCheckName {
+  const title = `${formatVolumeTitle(system, volume.name)}${otherCount === 0 ? '' : ` (and ${otherCount} more)`}`;
+  const evidence = { subject: node, seen: describeUnhealthyMembers(volume) || 'no other host holds a copy' };
+  const next = formatRepairAdvice(node, system);
+  switch (risk) {
+    case 'last-copy':
+      return { severity: 'blocker', ...evidence, what: `${node} holds the only up-to-date copy of ${title}`, next };
+    case 'quorum':
+      return { severity: 'blocker', ...evidence, what: `${title} is degraded and may become unavailable without ${node}`, next };
+    case 'syncing':
+      return {
+        severity: 'blocker',
+        ...evidence,
+        what: `${title} on ${node} is still syncing`,
+        next: `wait for the sync to finish; on ${node}: ${redundancyStatusCommands[system]}`,
+        passes: true,
+      };
+    case 'degraded':
+      return {
+        severity: 'warning',
+        ...evidence,
+        what: `${title} on ${node} is degraded`,
+        next: `on ${node}: ${redundancyStatusCommands[system]}`,
+      };
+    case 'not-redundant':
+      return {
+        severity: 'warning',
+        ...evidence,
+        what: `${title} on ${node} has no redundancy across hosts`,
+        next: 'add a copy on another host, or expect the data to be unavailable while its host reboots',
+      };
+    default:
+      return risk satisfies never;
+  }
+}
+
+function formatRepairAdvice(node: string, system: RedundancySystem): string {
+  return `on ${node}, run ${redundancyStatusCommands[system]} and fix what it reports; to accept the risk instead, add ${system} to unchecked_storage`;
+}

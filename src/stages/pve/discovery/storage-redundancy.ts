@@ -1,0 +1,28 @@
+/** Collects a node's facts about DRBD, multipath and GlusterFS, and derives the storage part of its health baseline. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import type { Config } from '../../../config/schema.ts';
+import { buildRedundancyBaseline } from '../../../gates/storage-redundancy.ts';
+import type { HostFacts } from '../../../model/cluster/node.ts';
+import type { RedundancySystem } from '../../../model/cluster/storage-redundancy.ts';
+import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
+import { readRedundantStorages } from '../clients/redundancy/facts.ts';
+
+/** Reads the systems that were detected on the node, except those that the configuration excludes. */
+export async function readStorageRedundancyFacts(
+  node: HostShell,
+  detected: QueryResult<readonly RedundancySystem[]>,
+  config: Config,
+): Promise<Pick<HostFacts, 'redundancy'>> {
+  if (!detected.known) return { redundancy: detected };
+  const systems = detected.value.filter((system) => !config.unchecked_storage.includes(system));
+  return systems.length === 0 ? {} : { redundancy: knownValue(await readRedundantStorages(node, systems)) };
+}
+
+export function buildStorageBaseline({ zfs, zfsPools, redundancy }: HostFacts): Pick<NodeHealthBaseline, 'zfsPools' | 'redundantVolumes'> {
+  const hasPools = !zfs.known || zfs.value.kind !== 'absent';
+  return {
+    ...(hasPools && zfsPools?.known === true ? { zfsPools: zfsPools.value } : {}),
+    ...(redundancy?.known === true ? { redundantVolumes: buildRedundancyBaseline(redundancy.value) } : {}),
+  };
+}

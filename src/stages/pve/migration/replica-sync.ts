@@ -1,0 +1,163 @@
+/**
+ * Syncs stale ZFS replicas before their guests migrate. A migration syncs by itself, but the backlog would then count against the
+ * migration's timeout, and a job that failed while its target rebooted would look broken until its next scheduled attempt.
+ */
+import { tryQuery } from '../../../clients/core/query.ts';
+import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { isReplicaStale } from '../../../model/guests/disks.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { formatGuestTitle, needsEvacuation, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
+
+interface ReplicaSync {
+  readonly job: string;
+  readonly source: string;
+  readonly description: string;
+  /** The job's state when the sync was requested. A later sync time or another failure shows that the attempt has ended. */
+  stateAtRequest?: ReplicationState;
+}
+
+/** Proxmox VE starts due replication jobs once a minute, and each `pvesr status` costs about a second of CPU time. */
+const pollIntervalMs = 15_000;
+
+/**
+ * Syncs the stale replicas of the guests that are about to leave the node. A job that fails is reported by the preflight checks afterwards.
+ *
+ * @throws PauseError if a sync does not end within the drain's timeout, or if the administrator asks for a pause.
+ */
+export async function syncReplicasBeforeDrain(node: string, context: RunContext): Promise<void> {
+  const { config } = context.runtime;
+  const cluster = context.getClusterState();
+  if (context.state().plan?.tracks.some((track) => track.node === node && track.drained) !== true) return;
+  const leaving = valueOrDefault(cluster.guests, []).filter((guest) => {
+    if (guest.node !== node || guest.replicas === undefined || !needsEvacuation(guest)) return false;
+    return evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
+  });
+  const timeoutMs = minutesToMs(config.deadlines.drain);
+  const unfinished = await syncReplicas(listStaleReplicas(leaving, undefined, context), timeoutMs, context, async (waitingFor) => {
+    const request = await context.readControlRequest();
+    if (request === 'stop') throw new CancelRequestedError(`asked to stop while syncing ${waitingFor}`);
+    if (request === 'pause' || context.stop.aborted) throw createUserRequestedPauseError(`the run was syncing ${waitingFor}`);
+  });
+  if (unfinished.length === 0) return;
+  throw new PauseError('check.blocked', {
+    what: `replication from ${node} has not finished after ${formatDuration(timeoutMs)}`,
+    seen: `still waiting for ${describeSyncs(unfinished)}`,
+    next: `on ${node}, check pvesr status and systemctl status pvescheduler, then: proxroll resume`,
+  });
+}
+
+/**
+ * Syncs the node's replicas of the guests that are about to return to it. A sync that fails or takes too long does not pause the run,
+ * because the return step reports every guest that cannot move back.
+ */
+export async function syncReplicasBeforeReturn(node: string, context: RunContext): Promise<void> {
+  const { plan, loans } = context.state();
+  const { config } = context.runtime;
+  const vmids = new Set(plan?.tracks.find((track) => track.node === node)?.guests.map(({ vmid }) => vmid));
+  const returning = valueOrDefault(context.getClusterState().guests, []).filter(
+    (guest) => vmids.has(guest.vmid) && guest.node !== node && (config.return_guests || guest.ha !== undefined),
+  );
+  // The return step also starts the guests that were shut down, and they must not stay down for the sake of a sync.
+  const hasStoppedGuests = loans.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
+  await syncReplicas(listStaleReplicas(returning, node, context), hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest), context);
+}
+
+/** The cached cluster state is enough to rule out a sync, because a replica's last sync time only moves forward. */
+function listStaleReplicas(guests: readonly GuestFacts[], onlyTarget: string | undefined, context: RunContext): readonly ReplicaSync[] {
+  const needsSync = ({ target, lastSyncS, switchedOff }: ReplicaFacts) =>
+    (onlyTarget ?? target) === target && switchedOff !== true && lastSyncS.known && isStale(lastSyncS.value, context);
+  return guests.flatMap((guest) =>
+    (guest.replicas?.known === true ? guest.replicas.value : [])
+      .filter(needsSync)
+      .flatMap(({ job, target }) =>
+        job === undefined ? [] : [{ job, source: guest.node, description: `the replica of ${formatGuestTitle(guest)} on ${target}` }],
+      ),
+  );
+}
+
+/** A replica that was never synced is left alone, because its first sync copies whole disks. */
+function isStale(lastSyncS: number, { runtime }: RunContext): boolean {
+  return lastSyncS > 0 && isReplicaStale(lastSyncS, runtime.ports.clock.now(), runtime.config.limits);
+}
+
+/**
+ * Requests the syncs and waits until each has succeeded or failed.
+ *
+ * @param beforeSleep Runs between two polls, and may throw to end the wait.
+ * @returns The syncs that had not ended when the time was up.
+ */
+async function syncReplicas(
+  syncs: readonly ReplicaSync[],
+  timeoutMs: number,
+  context: RunContext,
+  beforeSleep?: (waitingFor: string) => Promise<void>,
+): Promise<readonly ReplicaSync[]> {
+  const { clock } = context.runtime.ports;
+  const deadlineMs = clock.elapsed() + timeoutMs;
+  let pending = syncs;
+  for (;;) {
+    pending = await advanceSyncs(pending, context);
+    if (pending.length === 0) return pending;
+    await beforeSleep?.(describeSyncs(pending));
+    if (clock.elapsed() >= deadlineMs || context.stop.aborted) return pending;
+    await clock.sleep(pollIntervalMs, context.stop);
+  }
+}
+
+/**
+ * Reads the state of the jobs, and requests the syncs that have not been requested yet.
+ *
+ * @returns The syncs that have not ended.
+ */
+async function advanceSyncs(syncs: readonly ReplicaSync[], context: RunContext): Promise<readonly ReplicaSync[]> {
+  const pending: ReplicaSync[] = [];
+  for (const node of new Set(syncs.map(({ source }) => source))) {
+    // The preflight checks and the return step both report a node whose jobs cannot be read, so such a node is not waited for here.
+    const states = valueOrDefault(await tryQuery(getHostShell(context, node), replicationStateQuery), []);
+    for (const sync of syncs.filter(({ source }) => source === node)) {
+      const state = states.find(({ job }) => job === sync.job);
+      if (state === undefined || hasSyncEnded(sync, state, context)) continue;
+      if (sync.stateAtRequest !== undefined || (await requestSync(sync, state, context))) pending.push(sync);
+    }
+  }
+  return pending;
+}
+
+function hasSyncEnded({ stateAtRequest: before }: ReplicaSync, now: ReplicationState, context: RunContext): boolean {
+  if (before === undefined) return !isStale(now.lastSyncS, context);
+  return now.lastSyncS > before.lastSyncS || now.failCount > before.failCount;
+}
+
+/** Returns whether a sync is now scheduled or running. */
+async function requestSync(sync: ReplicaSync, state: ReplicationState, context: RunContext): Promise<boolean> {
+  const { source, job, description } = sync;
+  const age = formatDuration(context.runtime.ports.clock.now() - state.lastSyncS * 1000);
+  await context.record({
+    type: 'warned',
+    subject: source,
+    what: `${description} is ${age} old; syncing it before the migration`,
+    next: '',
+  });
+  try {
+    // pvesr would block on the lock that a running sync holds.
+    if (!state.isSyncing) await scheduleReplicationNow(getHostShell(context, source), job);
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    const what = `cannot start replication job ${job}: ${error.message}`;
+    await context.record({ type: 'warned', subject: source, what, next: `on ${source}: pvesr status` });
+    return false;
+  }
+  sync.stateAtRequest = state;
+  return true;
+}
+
+function describeSyncs(syncs: readonly ReplicaSync[]): string {
+  return syncs.map(({ description }) => description).join(', ');
+}

@@ -1,0 +1,52 @@
+/** Checks that a patched node has all its ZFS pools again, and that DRBD, multipath and GlusterFS are as redundant as before. */
+import { runQueries } from '../../../clients/core/query.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { listRedundancyShortfalls } from '../../../gates/storage-redundancy.ts';
+import type { ZfsHealth } from '../../../model/cluster/node.ts';
+import type { RedundancySystem } from '../../../model/cluster/storage-redundancy.ts';
+import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
+import { readRedundantStorages, redundancySystemsQuery } from '../clients/redundancy/facts.ts';
+
+/** A baseline that was stored by 0.3.0 or earlier has no pool names, so no pool can be reported as missing. */
+export function listMissingZfsPools(
+  node: string,
+  { zfsPools: before = [] }: NodeHealthBaseline,
+  health: QueryResult<ZfsHealth>,
+  names: QueryResult<readonly string[]>,
+): readonly string[] {
+  if (before.length === 0) return [];
+  if (!names.known) return [names.why];
+  const imported = health.known && health.value.kind === 'absent' ? [] : names.value;
+  return before.filter((pool) => !imported.includes(pool)).map((pool) => `ZFS pool ${pool} is no longer imported on ${node}`);
+}
+
+export interface RedundancyRecovery {
+  /** The list has at most one entry, which covers all volumes. */
+  readonly problems: readonly string[];
+  /** The system that is syncing. It is set only if the sync will resolve all problems. */
+  readonly healingSystem?: RedundancySystem;
+  readonly next?: string;
+}
+
+/**
+ * Compares the node's DRBD, multipath and GlusterFS volumes with its baseline. No command is sent to a node that had none.
+ *
+ * @throws ShellError if the node does not respond.
+ */
+export async function checkRedundancyRecovery(node: string, before: NodeHealthBaseline, context: RunContext): Promise<RedundancyRecovery> {
+  const baseline = (before.redundantVolumes ?? []).filter(({ system }) => !context.runtime.config.unchecked_storage.includes(system));
+  if (baseline.length === 0) return { problems: [] };
+  const shell = getHostShell(context, node);
+  const { detected } = await runQueries(shell, { detected: redundancySystemsQuery });
+  if (!detected.known) return { problems: [detected.why] };
+  const systems = detected.value.filter((system) => baseline.some((volume) => volume.system === system));
+  const shortfalls = listRedundancyShortfalls(node, baseline, await readRedundantStorages(shell, systems));
+  // A volume that will not heal by itself is named first, because it needs the administrator.
+  const stuck = shortfalls.find(({ isHealing }) => !isHealing);
+  const first = stuck ?? shortfalls[0];
+  if (first === undefined) return { problems: [] };
+  const problem = shortfalls.length === 1 ? first.problem : `${first.problem}, and ${shortfalls.length - 1} more`;
+  const next = `restore the redundancy, or accept the risk by adding ${first.system} to unchecked_storage; then: proxroll resume`;
+  return { problems: [problem], next, ...(stuck === undefined ? { healingSystem: first.system } : {}) };
+}
