@@ -311,7 +311,7 @@ const settings: Readonly<Record<string, Setting>> = {
     suits: ({ world }) => Object.values(world.nodes).some(({ osds = [] }) => osds.length > 0),
     set: (drawn) =>
       withConfig(
-        { ...drawn, world: { ...drawn.world, ceph: { checks: { POOL_NO_REDUNDANCY: { severity: 'HEALTH_WARN' } } } } },
+        { ...drawn, world: { ...drawn.world, ceph: { ...drawn.world.ceph, checks: { POOL_NO_REDUNDANCY: { severity: 'HEALTH_WARN' } } } } },
         { harmless_ceph_checks: ['POOL_NO_REDUNDANCY'] },
       ),
   },

@@ -1,6 +1,7 @@
 /** Generates a seed's nodes, guests, storages and configuration. They are plain data, so a failure can print them. */
 import type { RandomStream } from '../sim/runtime/random.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
+import { addRandomCeph } from './seed-ceph.ts';
 import { applyRandomSettings } from './seed-settings.ts';
 import { GiB } from '../sim/world/spec.ts';
 import type { GuestSpec, NodeSpec, PveMajor, WorldSpec } from '../sim/world/spec.ts';
@@ -26,8 +27,9 @@ export function generateSeedWorld(seed: number): SeedWorld {
   const guests = Object.fromEntries(
     names.flatMap((name, at) => drawGuests(stream, name, 100 * (at + 1), memoryBytes, { ha, alone: count === 1 })),
   );
+  const world: WorldSpec = { name: 'prod', nodes, guests, ...drawQuorum(stream, count) };
   const drawn: SeedWorld = {
-    world: { name: 'prod', nodes, guests, ...drawQuorum(stream, count) },
+    world: ceph ? addRandomCeph(world, random.stream('seed-ceph')) : world,
     ownNode: stream.pick(names),
     config: drawConfig(random.stream('seed-policy'), guests, count),
   };
@@ -104,7 +106,7 @@ export function formatSeedWorld({ world, ownNode, config }: SeedWorld): string[]
       `${kind === 'lxc' ? 'ct' : 'vm'} ${vmid} on ${on}${status === 'stopped' ? ' stopped' : ''}${storage === 'local' ? ' local' : ''}${ha === undefined ? '' : ' HA'}${shutdownMs === 'never' ? ' deaf' : ''}`,
   );
   return [
-    `nodes: ${nodes.join(', ')}; proxroll on ${ownNode}`,
+    `nodes: ${nodes.join(', ')}; proxroll on ${ownNode}${world.ceph === undefined ? '' : `; Ceph: ${JSON.stringify(world.ceph)}`}`,
     `guests: ${guests.join(', ') || 'none'}`,
     `quorum: ${JSON.stringify(world.quorum ?? {})}`,
     `config: ${JSON.stringify(config)}`,

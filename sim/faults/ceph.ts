@@ -1,6 +1,7 @@
 /** Faults that affect Ceph: rebalancing, and daemons that do not start. */
 import { z } from 'zod';
 import { formatCephDaemon } from '../../src/model/cluster/ceph.ts';
+import { formatDuration } from '../../src/model/text/format.ts';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
@@ -8,7 +9,7 @@ import { defineFaultSyntax } from './syntax.ts';
 
 export const cephFaults = {
   rebalances: (forMs: number): Fault => ({
-    title: `Ceph rebalances for ${forMs / 60_000} minutes`,
+    title: `Ceph rebalances for ${formatDuration(forMs)}`,
     inject: ({ world }) => void (world.ceph.rebalancesUntilMs = world.timers.now() + forMs),
   }),
   breaksDaemon: (name: string): Fault => ({

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import { agentFaults } from '../faults/agent.ts';
 import { aptFaults } from '../faults/apt.ts';
+import { cephFaults } from '../faults/ceph.ts';
 import { type Fault, type FaultContext, injectFault } from '../faults/fault.ts';
 import { guestFaults } from '../faults/guest.ts';
 import { restoreOriginalFile, nodeFaults } from '../faults/node.ts';
@@ -155,6 +156,7 @@ const independentFaultDraws: Readonly<Record<string, FaultDraw>> = {
       ? []
       : temporarily(guestFaults.refusesMigration(vmid), ifGuestExists(vmid, guestFaults.agreesToMigrate), pickDurationMs(stream, 20));
   },
+  'ceph rebalances': ({ world }, stream) => (world.ceph.present ? immediately(cephFaults.rebalances(pickDurationMs(stream, 10))) : []),
   torn: (_scene, stream) => immediately(agentFaults.killInWrite(pickDurationMs(stream, 5))),
 };
 

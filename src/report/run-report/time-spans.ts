@@ -79,7 +79,9 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         executingNode = event.node;
         break;
       case 'step.started': {
-        const [, node = '', kind = ''] = event.step.split('/');
+        const [, node = '', name = ''] = event.step.split('/');
+        // A node has several Ceph restarts, so their ids name the daemons instead of the step kind.
+        const kind = /^restart-(osds$|mon\.|mgr\.|mds\.)/.test(name) ? 'restart-ceph' : name;
         abandonSpans(at, ({ id }) => id === event.step);
         steps.push({ id: event.step, node, kind, why: event.why, startedAtMs: at, foundDone: false, retries: [] });
         break;

@@ -175,7 +175,7 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
       (stage !== undefined || done?.rebooted === true || (done?.packages ?? 0) + (done?.restartedCephDaemons ?? 0) > 0),
   );
   const getVerb = (row: MachineStatusRow) => {
-    if (row.done?.hasOutdatedCeph === true) return 'updated but still running the old Ceph';
+    if (row.done?.hasOutdatedCeph === true) return 'partly patched (Ceph runs old code)';
     return rebootOnly !== undefined && row.done?.rebooted === true && row.stage === undefined ? 'rebooted' : getStageWording(row)[1];
   };
   return [...new Set(changed.map(getVerb))].map((word) => `${formatMachineCounts(changed.filter((row) => getVerb(row) === word))} ${word}`);

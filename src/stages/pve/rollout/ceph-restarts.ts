@@ -25,11 +25,12 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
   const nodes = nodesDone.flatMap(({ node, hasOutdatedCeph, restartedCephDaemons }) =>
     hasOutdatedCeph === true && restartedCephDaemons === undefined ? [node] : [],
   );
-  if (nodes.length === 0) return;
+  const [first, ...others] = nodes;
+  if (first === undefined) return;
   // An interrupted restart is finished first. Its daemons may no longer look outdated, but Ceph has not recovered yet.
   for (const { step, status } of [...steps.values()])
     if (step.kind === 'restart-ceph' && status === 'in-flight') await executeStep(step, context);
-  const cluster = await waitForFactsOfAllNodes(nodes, context);
+  const cluster = await waitForStateToPlanFrom([first, ...others], context);
   const outdated = nodes.flatMap((node) => predictOutdatedCephDaemons(node, cluster, emptyPackageSet));
   const planned = planCephRestarts(outdated, cluster, context.runtime.config);
   const skipped = [...planned.skipped];
@@ -47,13 +48,19 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
   }
 }
 
-/** Returns one cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. */
-async function waitForFactsOfAllNodes(nodes: readonly string[], context: RunContext): Promise<ClusterState> {
-  let cluster = await waitForNodeFacts(nodes[0] ?? '', context);
+/**
+ * Returns a cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. Ceph must
+ * be healthy in it too, because a standby that is briefly away would make its active daemon seem irreplaceable.
+ */
+async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], context: RunContext): Promise<ClusterState> {
+  const [first] = nodes;
   for (;;) {
+    const cluster = await (context.runtime.config.reboot === 'never'
+      ? waitForNodeFacts(first, context)
+      : waitForHealthyCeph(first, context));
     const silent = nodes.find((node) => !getNodeOrThrow(cluster, node).host.answered);
-    if (silent === undefined) return cluster;
-    cluster = await waitForNodeFacts(silent, context);
+    if (silent === undefined && cluster.ceph.known) return cluster;
+    await waitForNodeFacts(silent ?? first, context);
   }
 }
 
