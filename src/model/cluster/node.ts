@@ -289,6 +289,11 @@ export interface ZfsPoolFacts {
   readonly seen: string;
 }
 
+/** Returns whether the pool still works and only lacks redundancy, which endangers a reboot but not an update without one. */
+export function lacksOnlyRedundancy({ state, condition }: ZfsPoolFacts): boolean {
+  return state === 'DEGRADED' || condition === 'healing';
+}
+
 export function describeZfsPoolProblem(node: string, { name, state, condition }: ZfsPoolFacts): string {
   const pool = `pool ${name} of ${node}`;
   if (condition === 'healing') return `${pool} is being resilvered`;

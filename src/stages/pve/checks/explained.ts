@@ -153,7 +153,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     fix: 'Run `apt-get clean`, or free up other space on that file system.',
   },
   zfs: {
-    means: 'A ZFS pool is degraded or resilvering. It may not survive a reboot.',
+    means:
+      'A ZFS pool is degraded or resilvering. It may not survive a reboot. This is only a warning if the node is neither drained nor rebooted.',
     fix: '`zpool status` shows the affected disk and the fix. If the pool is resilvering, wait; a run in progress waits automatically.',
     more: 'Pools that only lack newer features count as healthy. Checksum errors that ZFS has repaired are a warning. A notice about a pool whose disks are all online is only informational. One example is a hostid left from an earlier installation: export and import the pool, or for the root pool run `zgenhostid -f "$(hostid)"` and `update-initramfs -u -k all`, then reboot.',
   },

@@ -14,7 +14,8 @@ import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { QueryResult } from '../../../model/query-result.ts';
+import { lacksOnlyRedundancy, type ZfsHealth } from '../../../model/cluster/node.ts';
+import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { listCephDaemonsInService } from '../../../model/cluster/ceph.ts';
 import { buildNodeStepId, type WaitForNodeRecoveryStep, type StepId } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
@@ -165,6 +166,17 @@ interface NodeCheckResult {
   readonly errors: readonly string[];
 }
 
+function hasRebootStep(node: string, context: RunContext): boolean {
+  return context.state().steps.has(buildNodeStepId(node, 'reboot'));
+}
+
+/** A node may be updated despite a degraded pool if it does not reboot, so the run must not wait for that pool afterwards. */
+function withoutDegradedPools(zfs: ZfsHealth): ZfsHealth {
+  if (zfs.kind !== 'unhealthy' || zfs.pools?.some(lacksOnlyRedundancy) !== true) return zfs;
+  const pools = zfs.pools.filter((pool) => !lacksOnlyRedundancy(pool));
+  return pools.length === 0 ? { kind: 'healthy' } : { ...zfs, pools };
+}
+
 async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
   const { kernelErrors, configuredLinks, zfsPools, ...now } = await runQueries(getHostShell(context, node), {
     services: pveServiceStatesQuery,
@@ -183,14 +195,15 @@ async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: Run
   // Only interfaces that are still in the network configuration are expected. A boot can rename interfaces, by applying name pinning or
   // pending changes from the Proxmox VE web interface.
   const links = before.links === undefined ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
+  const zfs = hasRebootStep(node, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
   const problems = listNodeRecoveryProblems(
     node,
     { ...before, ...links },
-    now,
+    { ...now, zfs },
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context).length > 0,
   ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
-  const recovering = { resilveringCount: countResilveringPools(now.zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
+  const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
   if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };
   return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };
@@ -281,6 +294,5 @@ async function checkCephAfterTurn({ node, before }: WaitForNodeRecoveryStep, con
     daemons = facts.value.kind === 'absent' ? [] : listCephDaemonsInService(facts.value, node);
   }
   if (daemons.length === 0) return { problems: [], heals: false };
-  const hasRebooted = context.state().steps.has(buildNodeStepId(node, 'reboot'));
-  return checkCephRecovery(daemons, hasRebooted && daemons.some(({ type }) => type === 'osd'), context);
+  return checkCephRecovery(daemons, hasRebootStep(node, context) && daemons.some(({ type }) => type === 'osd'), context);
 }

@@ -7,7 +7,7 @@ import {
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
-import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
+import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 
 /** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
 export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
@@ -40,12 +40,16 @@ function storesGuestDisks(row: StorageFacts): boolean {
 }
 
 /** Checks the health of ZFS pools, because a pool that has lost a disk may not import after a reboot. */
-export const checkZfs: PreflightCheck = ({ hosts }) =>
+export const checkZfs: PreflightCheck = ({ hosts, willEvacuate }) =>
   hosts.flatMap(({ node, facts: { zfs } }): PreflightCheckFindings => {
     if (!zfs.known) return buildReadFailureFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
     if (zfs.value.kind !== 'unhealthy') return [];
     const { pools = [], text } = zfs.value;
-    if (pools.length > 0) return pools.map((pool) => describePool(node, pool));
+    if (pools.length > 0)
+      return pools.map((pool) => {
+        const finding = describePool(node, pool);
+        return lacksOnlyRedundancy(pool) && !willEvacuate(node) ? { ...finding, severity: 'warning' } : finding;
+      });
     return {
       severity: 'blocker',
       subject: node,
