@@ -3,13 +3,20 @@
 # Check it with: proxroll config check
 # Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 
-# When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. If the end time is before the start
-# time, the window ends on the next day. Work on a node only begins if it is expected to finish before the
-# window closes. If the list is empty, nodes may be patched at any time.
+# When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a
+# list. Without it, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now
+# proxroll.timer`; after that, a change takes effect when the file is saved.
+# (list of texts)
+#schedule: []
+
+# When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in
+# `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only
+# begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any
+# time.
 # (list of texts)
 #windows: []
 
-# The time zone of the windows, such as `Europe/Berlin`. `local` uses the node's time zone.
+# The time zone of the schedule and the windows, such as `Europe/Berlin`. `local` uses the node's time zone.
 # (text)
 #time_zone: local
 

@@ -1,4 +1,5 @@
 /** The entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
+import { existsSync } from 'node:fs';
 import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
@@ -19,6 +20,7 @@ import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { createRedactor } from './model/text/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
+import type { RunTimer } from './ports/timer.ts';
 import { verifyLogin } from './web/auth/login.ts';
 
 /** The build defines this constant. It is missing when proxroll runs from source. */
@@ -78,6 +80,7 @@ const environment: CliEnvironment = {
       ...omitUndefined({ caller }),
     });
   },
+  ...(existsSync('/run/systemd/system') ? { openTimer } : {}),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactSecrets(text)),
   appendText: async (file, text) =>
@@ -130,6 +133,21 @@ async function loadReceivers(config: Config): Promise<NotificationReceiverSet> {
   );
   redactSecrets = loaded.redact;
   return loaded;
+}
+
+async function openTimer(): Promise<RunTimer> {
+  const [{ createSystemdRunTimer }, { createLocalShell }] = await Promise.all([
+    import('./adapters/systemd/timer.ts'),
+    import('./adapters/shell/local-shell.ts'),
+  ]);
+  const timer = createSystemdRunTimer(createLocalShell({ clock }));
+  return {
+    ...timer,
+    apply: (calendars) => {
+      assertRoot();
+      return timer.apply(calendars);
+    },
+  };
 }
 
 function assertRoot(): void {

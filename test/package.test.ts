@@ -46,14 +46,14 @@ test('the oldest Node we support is the same in package.json, the package and th
 
 test('every unit is installed by the package', () => {
   const linked = names('debian')
-    .filter((name) => /\.(service|socket|timer)$/.test(name))
+    .filter((name) => /\.(path|service|socket|timer)$/.test(name))
     .map((name) => basename(realpathSync(new URL(`../debian/${name}`, import.meta.url))));
   assert.deepEqual(linked.sort(), names('systemd'));
 });
 
 test('a package upgrade does not start, stop or restart any unit that executes a run', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
-  assert.equal(calls.length, 6);
+  assert.equal(calls.length, 7);
   for (const call of calls) assert.match(call, / --no-start --no-stop-on-upgrade$/);
   const touched = text('debian/proxroll.postinst').match(/^[^#\n]*\b(start|stop|restart|try-restart)\b .*proxroll.*/gm) ?? [];
   // The next browser request starts the new version of the web page.

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { readPackageChanges } from '../verification/evidence.ts';
 import { installProxroll, publishUpgrade } from '../operator/install.ts';
+import { verifySchedule } from '../operator/schedule.ts';
 import { getFirstNodeAddress, captureAsOperator, operatorCommandTimeoutMs } from '../operator/terminal.ts';
 import { printHeading, printSection, formatVerdicts } from '../verification/report.ts';
 import { createVerdict } from '../verification/verdict.ts';
@@ -21,7 +22,7 @@ export interface RehearsalProof {
   readonly order: readonly string[];
 }
 
-/** Boots a cluster that has pending upgrades and runs only rehearsals on it. */
+/** Boots a cluster that has pending upgrades and runs only rehearsals on it. The timer's schedule is verified here too, because it needs no run either. */
 export async function proveRehearsal(labRun: LabRun, { suite, nodes, ...plan }: NodeProofOptions): Promise<readonly Verdict[]> {
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
@@ -29,7 +30,7 @@ export async function proveRehearsal(labRun: LabRun, { suite, nodes, ...plan }: 
   await installProxroll(cluster, plan);
   await publishUpgrade(cluster);
   printHeading(`rehearsals: ${suite}, ${nodes} nodes`);
-  const { verdicts } = await verifyRehearsals(cluster, world);
+  const verdicts = [...(await verifyRehearsals(cluster, world)).verdicts, ...(await verifySchedule(cluster))];
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }

@@ -15,6 +15,7 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineTrustStore } from '../ports/machine-keys.ts';
+import type { RunTimer } from '../ports/timer.ts';
 import type { UpcomingRun } from '../notifications/upcoming-run-message.ts';
 import type { RunView } from './live-view.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
@@ -72,6 +73,8 @@ export interface CliEnvironment {
    * @throws CommandRefusedError if the user is not root, or if Proxmox VE is missing or too old.
    */
   connect(globals: GlobalCliOptions, config: Config, scope: CliRequiredAccess): Promise<CliActions>;
+  /** Gives access to `proxroll.timer`. It is missing if this machine does not run systemd. */
+  readonly openTimer?: () => Promise<RunTimer>;
   /** Reads a text file, and rejects with a Node.js system error if that fails. */
   readText(file: string): Promise<string>;
   /** Creates or overwrites a text file, and rejects with a Node.js system error if that fails. */

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { pluralize } from '../model/text/format.ts';
 import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
+import { formatScheduledStart, parseSchedule } from '../model/time/schedule.ts';
 import { listConfigKeys, isYamlMapping, getValueAtPath } from './schema-keys.ts';
 import { listUnifiControllers, findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
 import { configSchema, type Config } from './schema.ts';
@@ -76,11 +77,11 @@ function formatReceivers(receivers: Config['receivers']): string {
  * lines if every setting has its default.
  */
 export function summarizeConfig(config: Config): readonly string[] {
-  const { windows, time_zone, excluded_nodes, guests, certificates, exporters, receivers } = config;
+  const { schedule, windows, time_zone, excluded_nodes, guests, certificates, exporters, receivers } = config;
   const defaults = configSchema.parse({});
   const others = listChangedSettings({
     ...config,
-    ...{ windows: [], time_zone: defaults.time_zone, excluded_nodes: [], machines: {}, certificates: {}, exporters: {} },
+    ...{ schedule: [], windows: [], time_zone: defaults.time_zone, excluded_nodes: [], machines: {}, certificates: {}, exporters: {} },
     guests: { ...defaults.guests, never_patch_tags: guests.never_patch_tags },
     receivers: defaults.receivers,
   });
@@ -88,8 +89,12 @@ export function summarizeConfig(config: Config): readonly string[] {
   const patched = Object.keys(guests.patch).map((vmid) => `${vmid} (${findGuestConfigByVmid(config, Number(vmid))?.name ?? ''})`);
   const machines = listConfiguredMachines(config).map(([name, { kind }]) => `${name} (${kind})`);
   const devices = listUnifiControllers(config).flatMap(([, controller]) => Object.values(controller.devices));
+  const zone = time_zone === 'local' ? 'local time' : time_zone;
   return [
-    `When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${time_zone === 'local' ? 'local time' : time_zone}`}`,
+    ...(schedule.length === 0 ? [] : [`Runs start: ${parseSchedule(schedule).map(formatScheduledStart).join('; ')}, ${zone}`]),
+    ...(schedule.length > 0 && windows.length === 0
+      ? []
+      : [`When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${zone}`}`]),
     ...(excluded_nodes.length === 0 ? [] : [`Nodes that are not patched: ${formatTruncatedList(excluded_nodes)}`]),
     `Guests of a node that reboots: ${formatTruncatedList([guests.default, ...listPolicyOverrides(guests)])}`,
     ...formatCountedList('guest', 'is patched', 'are patched', patched),

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { redundancySystems } from '../model/cluster/storage-redundancy.ts';
 import { guestPolicies } from '../model/guests/evacuation-method.ts';
 import { parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
+import { parseScheduleEntry } from '../model/time/schedule.ts';
 import { certificateSchema, isPublicCaName } from './sections/certificates.ts';
 import { exportersSchema, prometheusSchema } from './sections/exporters.ts';
 import { findDuplicateMachines } from './duplicate-machines.ts';
@@ -42,6 +43,19 @@ const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
 const cleanUpModes = ['none', 'kernels', 'autoclean', 'autoremove'] as const;
 
 const keysSchema = z.strictObject({
+  schedule: z
+    .array(
+      z
+        .string()
+        .refine(
+          (text) => parseScheduleEntry(text) !== undefined,
+          'must be days and a time, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`',
+        ),
+    )
+    .default([])
+    .describe(
+      'When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a list. Without it, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.',
+    ),
   windows: z
     .array(
       z
@@ -53,7 +67,7 @@ const keysSchema = z.strictObject({
     )
     .default([])
     .describe(
-      'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any time.',
+      'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any time.',
     ),
   time_zone: z
     .string()
@@ -61,7 +75,7 @@ const keysSchema = z.strictObject({
       error: ({ input }) => `must be \`local\` or the name of a time zone, such as ${findTimeZoneByCity(String(input)) ?? 'Europe/Berlin'}`,
     })
     .default('local')
-    .describe("The time zone of the windows, such as `Europe/Berlin`. `local` uses the node's time zone."),
+    .describe("The time zone of the schedule and the windows, such as `Europe/Berlin`. `local` uses the node's time zone."),
   excluded_nodes: z
     .array(nodeNameSchema)
     .default([])

@@ -88,10 +88,10 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
   switch (event.type) {
     case 'run.began':
       return info(
-        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${event.only.length === 0 ? '' : `, only ${event.only.join(', ')}`}${event.stages === undefined ? '' : `, stages: ${event.stages.join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}`,
+        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${event.only.length === 0 ? '' : `, only ${event.only.join(', ')}`}${event.stages === undefined ? '' : `, stages: ${event.stages.join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}`,
       );
     case 'run.resumed':
-      return info(`run resumed${formatCaller(event)}: ${formatStepProgress(state)}`);
+      return info(`run resumed${formatCaller(event)}${formatWindowOverride(event)}: ${formatStepProgress(state)}`);
     case 'steps.planned':
       return describeWave(event, getStepKindWithoutStage);
     case 'plan.made':
@@ -173,6 +173,10 @@ function describeWave(
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${formatWaveName(wave)}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
   return info(`${formatWaveName(wave)}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
+}
+
+function formatWindowOverride({ ignoreWindows }: { readonly ignoreWindows?: true }): string {
+  return ignoreWindows === true ? ', ignoring the maintenance windows' : '';
 }
 
 function formatCaller({ by }: { readonly by?: string }): string {

@@ -150,7 +150,9 @@ const helps: readonly [argv: string, text: string][] = [
     Commands:
       check [options]  check the configuration; report errors with line numbers
       show [options]   show the settings that you changed, with their defaults
-      sudoers          print the sudoers file that gives ssh_user full root access;
+      apply            pass the schedule to proxroll.timer; this happens
+                   automatically while the timer is on
+  sudoers          print the sudoers file that gives ssh_user full root access;
                        install it as /etc/sudoers.d/proxroll on every node
       help [command]   show help for a command
     `,

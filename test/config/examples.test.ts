@@ -32,7 +32,7 @@ test('accepts every line that is suggested for pasting', () => {
   for (const [path, form] of Object.entries(configValueExamples)) {
     const parts = path.split('.').map((part) => (part === '*' ? (path.startsWith('exporters') ? 'node' : 'it') : part));
     const beside = around[path] ?? (/^certificates\.\*\.(files|npm)/.test(path) ? certificate : '');
-    const isEntry = path === 'windows.*';
+    const isEntry = path === 'windows.*' || path === 'schedule.*';
     const text = parts.reduceRight(
       (inner, part, at) =>
         isEntry && at === 1 ? `[${inner}]` : `{ ${at === 2 ? beside : at === 3 ? 'vmid: 110, ' : ''}${part}: ${inner} }`,

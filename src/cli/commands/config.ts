@@ -21,6 +21,7 @@ import type { CliEnvironment } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { findNotificationReceiverProblems } from '../actions/loaded-receivers.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { applySchedule, findScheduleIssues } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 
 export function addConfigCommand(program: Command, session: CliSession): void {
@@ -31,7 +32,7 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the problems as JSON')
     .action(async ({ json }: { json?: true }) => {
       const loaded = await session.environment.readConfig(session.globals);
-      const { problems, notes } = 'problems' in loaded ? { ...loaded, notes: [] } : await checkReferences(session, loaded.config);
+      const { problems, notes } = 'problems' in loaded ? { ...loaded, notes: [] } : await checkParsedConfig(session, loaded.config);
       const [problemLines, noteLines] = [problems, notes].map((some) => some.map(formatConfigProblem));
       if (json) session.printJson({ problems, notes });
       else if ('problems' in loaded || problems.length > 0) session.print([...(problemLines ?? []), ...(noteLines ?? [])].join('\n'));
@@ -55,6 +56,10 @@ export function addConfigCommand(program: Command, session: CliSession): void {
       if (json) session.printJson(effective);
       else session.print(formatConfigAsYaml(effective, all === true ? 'all' : 'changed'));
     });
+  config
+    .command('apply')
+    .description('pass the schedule to proxroll.timer; this happens automatically while the timer is on')
+    .action(() => applySchedule(session));
   config
     .command('sudoers')
     .description('print the sudoers file that gives ssh_user full root access; install it as /etc/sudoers.d/proxroll on every node')
@@ -82,14 +87,25 @@ function formatSudoersFile(user: string): string {
   ].join('\n');
 }
 
-interface ReferenceCheckResult {
+interface ConfigCheckResult {
   readonly problems: readonly ConfigProblem[];
   /** Warnings about settings that look suspicious but may be intended. */
   readonly notes: readonly ConfigProblem[];
 }
 
+async function checkParsedConfig(session: CliSession, config: Config): Promise<ConfigCheckResult> {
+  const { problems, notes } = await checkReferences(session, config);
+  const issues = await findScheduleIssues(session, config);
+  const file = session.globals.configFile ?? defaultConfigFile;
+  const listIssues = (wanted: 'error' | 'note') =>
+    issues
+      .filter(({ severity }) => severity === wanted)
+      .map(({ key, what }) => ({ file, ...findConfigKeyPosition(config, [key]), what: `${key}: ${what}` }));
+  return { problems: [...listIssues('error'), ...problems], notes: [...listIssues('note'), ...notes] };
+}
+
 /** Checks that the files, servers and guests named in the configuration exist. */
-async function checkReferences(session: CliSession, config: Config): Promise<ReferenceCheckResult> {
+async function checkReferences(session: CliSession, config: Config): Promise<ConfigCheckResult> {
   const { environment, globals } = session;
   const problems = await checkSecretsAndReceivers(session, config);
   const { guests } = config;

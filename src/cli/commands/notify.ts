@@ -127,5 +127,5 @@ const noOpenWindowFinding = {
   subject: 'cluster',
   what: 'no maintenance window is open when the timer starts the run',
   seen: '',
-  next: "change windows in the configuration, or change the timer's schedule: systemctl edit proxroll.timer",
+  next: 'change schedule or windows in the configuration, then: proxroll config check',
 } as const;

@@ -14,6 +14,7 @@ import { readFileNamedOnCommandLine } from '../file-arguments.ts';
 import { hasJsonOption, addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
 import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
@@ -63,6 +64,7 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
   else {
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
+    printNextScheduledRun(session, await describeNextScheduledRun(session));
     if (!blocked && !isEmptyPlan(plan))
       session.print(formatRunHint({ ...session.buildRunRequest(node), plan: digest }, closedWindow.length > 0));
   }

@@ -6,6 +6,7 @@ import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { getFinishedRunExitCode } from '../run-outcome.ts';
+import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 
@@ -26,6 +27,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
+      const nextRun = await describeNextScheduledRun(session);
       const notes = [
         ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
@@ -33,9 +35,10 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : { ...newest, cancelling: undefined };
       if (state === undefined) {
-        if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart }) });
+        if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }) });
         session.print('There has been no run on this node yet. Preview a run: proxroll plan');
-        return notes.forEach((note) => session.print(note));
+        notes.forEach((note) => session.print(note));
+        return printNextScheduledRun(session, nextRun);
       }
       const isInterrupted = state.phase === 'running' && !isServiceActive;
       const earlier = state.phase === 'running' ? await actions.readEarlierRuns(state.run) : [];
@@ -44,11 +47,12 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           ...buildRunStatusJson(state, clock.now(), earlier),
           carried: isServiceActive,
           holds,
-          ...omitUndefined({ lastStart }),
+          ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }),
         });
       else {
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), isInterrupted ? 'lost' : earlier));
         notes.forEach((note) => session.print(note));
+        printNextScheduledRun(session, nextRun);
       }
       if (isInterrupted) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
       session.exit = state.phase === 'paused' || isInterrupted ? Exit.paused : getFinishedRunExitCode(state);

@@ -82,8 +82,8 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   if ((expected === 'object' || expected === 'record') && meansEmpty(rawValue, issue.path, expected === 'record')) return {};
   // `guests: shutdown` is shorthand for `guests: { default: shutdown }`.
   if (expected === 'object' && issue.path.join('.') === 'guests' && typeof rawValue === 'string') return { default: rawValue };
-  // Maintenance windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
-  if (expected === 'array' && issue.path[0] === 'windows' && isYamlMapping(rawValue))
+  // The schedule and the maintenance windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
+  if (expected === 'array' && timeKeys.has(issue.path[0]) && isYamlMapping(rawValue))
     return Object.entries(rawValue).map((entry) => entry.join(' '));
   // An exporter may list its machines directly, as in `node: [nas, pve1]`.
   if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isYamlMapping(rawValue) && rawValue !== null)
@@ -127,20 +127,22 @@ function parseNumber(text: string, path: readonly PropertyKey[]): number | undef
  */
 const keysWithNonEmptyDefault: ReadonlySet<PropertyKey | undefined> = new Set(['receivers', 'hold_paths', 'prometheus']);
 
+const timeKeys: ReadonlySet<PropertyKey | undefined> = new Set(['schedule', 'windows']);
+
 function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
   const [group, key] = path;
   if (path.length > 2 || (key !== undefined && group !== 'guests')) return false;
   // A key has the value null when all lines below it are commented out.
   if (rawValue === null) return !keysWithNonEmptyDefault.has(group);
-  // `windows: none` is not converted, because it could mean "at any time" or "never".
-  return isList && group !== 'windows' && typeof rawValue === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(rawValue);
+  // `windows: none` is not converted, because it could mean "at any time" or "never". `schedule: off` would select the default.
+  return isList && !timeKeys.has(group) && typeof rawValue === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(rawValue);
 }
 
 /**
  * Matches the keys whose value must not be split into a list at commas, because a single entry can contain one, as in the maintenance
  * window `sat,sun 04:00-08:00`.
  */
-const keysWithCommasPattern = /^windows$|\.checks$/;
+const keysWithCommasPattern = /^(schedule|windows)$|\.checks$/;
 
 /** Splits at commas and semicolons outside quotes, so `"Some, Body" <me@example.org>, you@example.org` has two entries. */
 function splitEntries(text: string): readonly string[] {

@@ -2,6 +2,7 @@
 import type { z } from 'zod';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
+import { parseScheduleEntry } from '../../model/time/schedule.ts';
 import { findClosestMatch } from './did-you-mean.ts';
 import { listConfigKeys, isYamlMapping, listAllowedConfigKeys, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
 import { parseMacAddress } from '../sections/value-schemas.ts';
@@ -171,6 +172,7 @@ function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: u
   if (typeof value !== 'string') return '';
   const suggestion = findClosestMatch(value, listChoices(issue) ?? []);
   if (suggestion !== undefined) return `: did you mean ${suggestion}?`;
+  if (path[0] === 'schedule') return formatScheduleHint(value);
   if (path[0] === 'windows') return formatWindowHint(value);
   if (value.startsWith('~/') && requiresAbsolutePath(issue)) return `: write /root${value.slice(1)}`;
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
@@ -188,6 +190,16 @@ function requiresAbsolutePath(issue: z.core.$ZodIssue): boolean {
 function formatWindowHint(text: string): string {
   if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `: for every day write: daily ${text}`;
   return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined ? '' : `: put the whole window in quotes: ['sat,sun 04:00-08:00']`;
+}
+
+/** Returns a hint for a schedule that lacks its days or its time, or that is meant to turn the timer off. */
+function formatScheduleHint(text: string): string {
+  if (/^(none|no|off|never|manual|disabled?)$/i.test(text)) return ': to turn the timer off, run: systemctl disable --now proxroll.timer';
+  if (parseScheduleEntry(`daily ${text}`) !== undefined && /^\d/.test(text)) return `: for every day write: daily ${text}`;
+  if (parseMaintenanceWindow(text) !== undefined) return ': give only the start time here, and put the range in windows';
+  return parseScheduleEntry(`${text} 04:00`) === undefined
+    ? ''
+    : `: add a time, and put an entry with a comma in quotes: ['sat,sun 04:00']`;
 }
 
 /** Suggests a list if one text contains several words, such as `pve1 pve2`. */
@@ -239,6 +251,8 @@ export const configValueExamples: Readonly<Record<string, string>> = {
   'exporters.*.on': '[pve1]',
   excluded_nodes: '[pve1]',
   reboot_by_node: '{ pve1: normal }',
+  schedule: "['sun 04:00']",
+  'schedule.*': "'sun 04:00'",
   windows: "['sun 03:00-07:00']",
   'windows.*': "'sun 03:00-07:00'",
   receivers: '{ me: { kind: mail, to: [root] } }',

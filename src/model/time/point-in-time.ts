@@ -1,5 +1,6 @@
 /** Parses times as users type them. A time without a zone is in the local time zone. */
-import { parseTimeOfDay, parseWeekday } from './maintenance-window.ts';
+import { parseWeekday } from './days.ts';
+import { parseTimeOfDay } from './maintenance-window.ts';
 
 export type TimeParseResult =
   | { readonly ms: number }

@@ -147,7 +147,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'window.closed': {
     means: 'There is not enough time to patch the next node before the maintenance window closes. No node is offline.',
-    fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window.',
+    fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window. To continue right away: `proxroll resume --now`.',
     more: 'When the run continues in the next window, it installs the updates that are available at that time. A run that was approved with `--plan` installs only the approved packages instead, and pauses if they have changed.',
   },
   'run.deadline': {

@@ -7,6 +7,11 @@ export function formatDateTime(ms: number): string {
   return `${date.getFullYear()}-${padTwoDigits(date.getMonth() + 1)}-${padTwoDigits(date.getDate())} ${formatTimeOfDay(ms)}`;
 }
 
+/** Formats a timestamp as `Fri 2025-11-21 11:40`. */
+export function formatWeekdayDateTime(ms: number): string {
+  return `${new Date(ms).toDateString().slice(0, 3)} ${formatDateTime(ms)}`;
+}
+
 /** Formats a timestamp within the next few days as `Sun 04:00`. */
 export function formatWeekdayTime(ms: number): string {
   return `${new Date(ms).toDateString().slice(0, 3)} ${formatTimeOfDay(ms)}`;

@@ -151,7 +151,7 @@ for (const [text, plain] of [
   ['wed 22:00-2', 'Wed 22:00-02:00'],
   ['sun, sat 4am-8.30 am', 'Sat, Sun 04:00-08:30'],
   ['mon-fri 0:05-24:00', 'Mon-Fri 00:05-24:00'],
-  ['fri-mon 1-2', 'Mon, Fri, Sat, Sun 01:00-02:00'],
+  ['fri-mon 1-2', 'Mon, Fri-Sun 01:00-02:00'],
   ['wed, mon, fri 1-2', 'Mon, Wed, Fri 01:00-02:00'],
   ['daily 1-2', 'every day 01:00-02:00'],
 ] as const)

@@ -1,0 +1,62 @@
+/** Implements the `RunTimer` port with the systemd of this machine. It needs neither Proxmox VE nor, for reading, root. */
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { HostShell } from '../../clients/core/command.ts';
+import { runQuery } from '../../clients/core/query.ts';
+import { nextTimerStartQuery } from '../../clients/linux/proxroll-units.ts';
+import {
+  calendarStartsQuery,
+  controlTimer,
+  formatScheduleDropIn,
+  parseScheduleDropIn,
+  reloadUnitFiles,
+  scheduleDropInPath,
+  timerUnitQuery,
+} from '../../clients/linux/timer-schedule.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { Shell } from '../../ports/shell.ts';
+import type { RunTimer } from '../../ports/timer.ts';
+
+export function createSystemdRunTimer(shell: Shell): RunTimer {
+  const local: HostShell = { shell, host: { name: 'this node', own: true } };
+  return {
+    read: async () => {
+      const { dropIns, ...unit } = await runQuery(local, timerUnitQuery);
+      return {
+        ...unit,
+        overrides: dropIns.filter((path) => path !== scheduleDropInPath),
+        appliedCalendars: parseScheduleDropIn(await readDropIn()),
+        ...omitUndefined({ nextStartMs: unit.isActive ? await runQuery(local, nextTimerStartQuery) : undefined }),
+      };
+    },
+    listStarts: (calendar) => runQuery(local, calendarStartsQuery(calendar)),
+    apply: async (calendars) => {
+      // systemd would ignore an expression that it cannot parse, such as one with an unknown time zone, and the timer would never fire.
+      for (const calendar of calendars) await runQuery(local, calendarStartsQuery(calendar));
+      const { isActive } = await runQuery(local, timerUnitQuery);
+      // A running timer applies a new schedule from the time it was started or last fired. If a start lies between then and now, it would
+      // begin a run immediately, so the timer is stopped for the change.
+      if (isActive) await controlTimer(local, 'stop');
+      try {
+        await writeDropIn(calendars);
+        await reloadUnitFiles(local);
+      } finally {
+        if (isActive) await controlTimer(local, 'start');
+      }
+    },
+  };
+}
+
+function readDropIn(): Promise<string> {
+  return readFile(scheduleDropInPath, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return '';
+    throw error;
+  });
+}
+
+async function writeDropIn(calendars: readonly string[]): Promise<void> {
+  if (calendars.length === 0) return rm(scheduleDropInPath, { force: true });
+  await mkdir(dirname(scheduleDropInPath), { recursive: true });
+  await writeFile(`${scheduleDropInPath}.new`, formatScheduleDropIn(calendars));
+  await rename(`${scheduleDropInPath}.new`, scheduleDropInPath);
+}

@@ -1,0 +1,104 @@
+/** Shows and checks when the timer starts runs, and passes the `schedule` setting on to systemd. */
+import {
+  enableTimerCommand,
+  findScheduleWindowIssues,
+  findTimerIssues,
+  findTimerWindowIssues,
+  getConfiguredCalendars,
+  isScheduleApplied,
+  isTimerOverridden,
+  listPackagedStartsMs,
+  type ScheduleIssue,
+} from '../config/schedule-checks.ts';
+import type { Config } from '../config/schema.ts';
+import { defaultConfigFile } from '../config/source.ts';
+import { getConfiguredWindowStatus } from '../engine/safety/time-left.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { knownValue, unknownValue, type QueryResult } from '../model/query-result.ts';
+import type { TimerState } from '../model/time/schedule.ts';
+import { capitalizeSentence, wrapText } from '../report/terminal/text-layout.ts';
+import { formatWeekdayDateTime } from '../report/terminal/time-format.ts';
+import { CommandRefusedError } from './errors.ts';
+import type { CliSession } from './session.ts';
+
+export interface NextScheduledRun {
+  /** When the timer fires next. It is missing if the timer is off or could not be read. */
+  readonly startsMs?: number;
+  /** Sentences that say when the next run starts, and anything that keeps the timer from following the configuration. */
+  readonly notes: readonly string[];
+}
+
+/** Returns `undefined` if the timer does not apply, because this machine has no systemd or another configuration file is in use. */
+async function readTimer(session: CliSession): Promise<QueryResult<TimerState> | undefined> {
+  const timer = usesTimerConfigFile(session) ? await session.environment.openTimer?.() : undefined;
+  return timer?.read().then(knownValue, (error: Error) => unknownValue(error.message));
+}
+
+function usesTimerConfigFile({ globals: { configFile = defaultConfigFile } }: CliSession): boolean {
+  return configFile === defaultConfigFile;
+}
+
+/** Describes the next start as systemd reports it, so that the answer is also true if the timer does not follow the configuration. */
+export async function describeNextScheduledRun(session: CliSession): Promise<NextScheduledRun | undefined> {
+  const timer = await readTimer(session);
+  if (timer === undefined) return undefined;
+  if (!timer.known) return { notes: [`The next scheduled run is unknown: ${timer.why}`] };
+  const config = await session.config();
+  const { isActive, nextStartMs: startsMs } = timer.value;
+  if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
+  const issues = findTimerIssues(config, timer.value).map(({ what }) => capitalizeSentence(what));
+  return { ...omitUndefined({ startsMs }), notes: [formatNextStart(startsMs, config), ...issues] };
+}
+
+function formatNextStart(startsMs: number | undefined, config: Config): string {
+  if (startsMs === undefined) return 'The timer is on, but systemd reports no next start. For details: systemctl status proxroll.timer';
+  const next = `Next scheduled run: ${formatWeekdayDateTime(startsMs)}`;
+  return getConfiguredWindowStatus(config, startsMs).kind === 'closed'
+    ? `${next}. It will be refused, because no maintenance window is open then.`
+    : next;
+}
+
+export function printNextScheduledRun(session: CliSession, next: NextScheduledRun | undefined): void {
+  for (const note of next?.notes ?? []) session.print(wrapText(note, session.textOptions().width).join('\n'));
+}
+
+/** Lists what `config check` reports about the schedule, the timer and the maintenance windows. */
+export async function findScheduleIssues(session: CliSession, config: Config): Promise<readonly ScheduleIssue[]> {
+  if (config.schedule.length === 0 && config.windows.length === 0) return [];
+  const nowMs = session.environment.clock.now();
+  const result = await readTimer(session);
+  const timer = result?.known === true ? result.value : undefined;
+  const issues = [...findScheduleWindowIssues(config, nowMs), ...(timer === undefined ? [] : findTimerIssues(config, timer))];
+  if (result?.known === false) issues.push({ severity: 'note', key: 'schedule', what: `the timer could not be checked: ${result.why}` });
+  if (timer !== undefined && isTimerOverridden(timer)) {
+    const systemd = await session.environment.openTimer?.();
+    const startsMs = await Promise.all(timer.calendars.map(async (calendar) => (await systemd?.listStarts(calendar)) ?? []));
+    return [...issues, ...findTimerWindowIssues(config, timer, startsMs.flat())];
+  }
+  return config.schedule.length > 0 ? issues : [...issues, ...findTimerWindowIssues(config, timer, listPackagedStartsMs(nowMs))];
+}
+
+/** systemd does not watch the configuration file while `config apply` runs, so the command itself picks up this many further edits. */
+const maxApplyRounds = 3;
+
+/**
+ * Gives the timer the configured schedule, unless it has that schedule already.
+ *
+ * @throws CommandRefusedError if there is no timer for this configuration file.
+ */
+export async function applySchedule(session: CliSession): Promise<void> {
+  if (!usesTimerConfigFile(session))
+    throw new CommandRefusedError(
+      `the timer only uses ${defaultConfigFile}`,
+      '',
+      'put the schedule there, and run the command without --config',
+    );
+  const timer = await session.environment.openTimer?.();
+  if (timer === undefined) throw new CommandRefusedError('systemd is not running on this machine', '', 'run this command on the node');
+  for (let round = 0; round < maxApplyRounds; round++) {
+    const config = await session.config();
+    if (isScheduleApplied(config, await timer.read())) break;
+    await timer.apply(getConfiguredCalendars(config));
+  }
+  printNextScheduledRun(session, await describeNextScheduledRun(session));
+}

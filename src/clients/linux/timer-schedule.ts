@@ -1,0 +1,76 @@
+/** Reads and changes the schedule of `proxroll.timer`. */
+import { commandTimeoutsMs, mutatingCommand, readOnlyCommand, runCommandOrThrow, type HostShell } from '../core/command.ts';
+import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query } from '../core/query.ts';
+
+const timerUnit = 'proxroll.timer';
+
+/** The name sorts before `override.conf`, so a schedule that was set with `systemctl edit` takes precedence. */
+export const scheduleDropInPath = `/etc/systemd/system/${timerUnit}.d/00-schedule.conf`;
+
+export function formatScheduleDropIn(calendars: readonly string[]): string {
+  return [
+    '# proxroll generates this file. To change the times, set `schedule` in /etc/proxroll/config.yaml.',
+    '[Timer]',
+    'OnCalendar=',
+    ...calendars.map((calendar) => `OnCalendar=${calendar}`),
+    '',
+  ].join('\n');
+}
+
+export function parseScheduleDropIn(text: string): readonly string[] {
+  return listValues(text, 'OnCalendar');
+}
+
+export interface TimerUnit {
+  readonly isActive: boolean;
+  readonly calendars: readonly string[];
+  readonly hasIntervals: boolean;
+  readonly dropIns: readonly string[];
+}
+
+export const timerUnitQuery: Query<TimerUnit> = textQuery(
+  readOnlyCommand(
+    commandTimeoutsMs.systemd,
+    'systemctl',
+    'show',
+    timerUnit,
+    '--property=ActiveState,TimersCalendar,TimersMonotonic,DropInPaths',
+  ),
+  (text, source) => {
+    const [state] = listValues(text, 'ActiveState');
+    if (state === undefined) throw createUnparsableOutputError(source, 'ActiveState', text);
+    return {
+      isActive: state === 'active',
+      // Each value looks like `{ OnCalendar=Sun *-*-* 04:00:00 ; next_elapse=... }`.
+      calendars: listValues(text, 'TimersCalendar').flatMap((value) => /^\{ OnCalendar=([^;]+) ;/.exec(value)?.[1] ?? []),
+      hasIntervals: listValues(text, 'TimersMonotonic').length > 0,
+      dropIns: listValues(text, 'DropInPaths').flatMap((paths) => paths.split(' ')),
+    };
+  },
+);
+
+/** Returns the non-empty values of all `KEY=VALUE` lines with this key. */
+function listValues(text: string, key: string): readonly string[] {
+  return nonEmptyLines(text).flatMap((line) => (line.startsWith(`${key}=`) && line !== `${key}=` ? [line.slice(key.length + 1)] : []));
+}
+
+/** Lists the next times at which a calendar expression is due. A thousand of them cover a whole month even for an hourly timer. */
+export function calendarStartsQuery(calendar: string): Query<readonly number[]> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.systemd, 'systemd-analyze', 'calendar', '--iterations=1000', '--', calendar),
+    (text, source) => {
+      if (!text.includes('Next elapse:')) throw createUnparsableOutputError(source, 'the next start', text);
+      // Every start has one line in UTC, whatever the time zone of the machine is.
+      const times = [...text.matchAll(/: \w{3} (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC$/gm)];
+      return times.map(([, date = '', time = '']) => Date.parse(`${date}T${time}Z`));
+    },
+  );
+}
+
+export async function controlTimer(hostShell: HostShell, action: 'start' | 'stop'): Promise<void> {
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', action, timerUnit));
+}
+
+export async function reloadUnitFiles(hostShell: HostShell): Promise<void> {
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'daemon-reload'));
+}

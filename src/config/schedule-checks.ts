@@ -1,0 +1,109 @@
+/** Compares the `schedule` setting with what the systemd timer really does, and both of them with the maintenance windows. */
+import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
+import { formatScheduledStart, listWallClockStarts, parseSchedule, toCalendarExpressions, type TimerState } from '../model/time/schedule.ts';
+import type { Config } from './schema.ts';
+
+export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'>;
+
+export interface ScheduleIssue {
+  /** An `error` means that runs do not start when the administrator expects them to. */
+  readonly severity: 'error' | 'note';
+  readonly key: 'schedule' | 'windows';
+  readonly what: string;
+}
+
+/** The schedule in the packaged `proxroll.timer`. */
+export const packagedCalendar = 'Sun *-*-* 04:00:00';
+
+export const enableTimerCommand = 'systemctl enable --now proxroll.timer';
+
+/** The timer is stopped for the change, because a running timer may fire at once when its times change. */
+const revertTimerCommand = 'systemctl stop proxroll.timer; systemctl revert proxroll.timer; systemctl start proxroll.timer';
+
+export function getConfiguredCalendars({ schedule, time_zone }: ScheduleConfig): readonly string[] {
+  return schedule.length === 0 ? [] : toCalendarExpressions(parseSchedule(schedule), time_zone);
+}
+
+export function isScheduleApplied(config: ScheduleConfig, { appliedCalendars }: TimerState): boolean {
+  return haveSameItems(appliedCalendars, getConfiguredCalendars(config));
+}
+
+/** Returns true if the administrator has changed when the timer fires by editing its unit. */
+export function isTimerOverridden({ calendars, hasIntervals, appliedCalendars }: TimerState): boolean {
+  return hasIntervals || !haveSameItems(calendars, appliedCalendars.length === 0 ? [packagedCalendar] : appliedCalendars);
+}
+
+function haveSameItems(first: readonly string[], second: readonly string[]): boolean {
+  return first.every((item) => second.includes(item)) && second.every((item) => first.includes(item));
+}
+
+/** Lists the reasons why the timer does not follow the `schedule` setting. */
+export function findTimerIssues(config: ScheduleConfig, timer: TimerState): readonly ScheduleIssue[] {
+  const issues: Omit<ScheduleIssue, 'key'>[] = [];
+  if (config.schedule.length > 0 && isTimerOverridden(timer))
+    issues.push({
+      severity: 'error',
+      what: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
+    });
+  // A timer that is off gets the schedule when it is started.
+  if (timer.isActive && !isScheduleApplied(config, timer))
+    issues.push({ severity: 'note', what: 'the timer does not have the current schedule yet; to update it: proxroll config apply' });
+  if (!timer.isActive && config.schedule.length > 0)
+    issues.push({ severity: 'note', what: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
+  return issues.map((issue) => ({ ...issue, key: 'schedule' }));
+}
+
+function formatTimerTriggers({ calendars, hasIntervals }: TimerState): string {
+  return [...calendars, ...(hasIntervals ? ['an interval'] : [])].join('; ') || 'no start time';
+}
+
+/** Reports starts in the `schedule` setting at which no maintenance window is open. */
+export function findScheduleWindowIssues(config: ScheduleConfig, nowMs: number): readonly ScheduleIssue[] {
+  const starts = parseSchedule(config.schedule);
+  const overlaps = starts.map((start) => compareWithWindows(listWallClockStarts(start, nowMs), config));
+  const names = starts
+    .filter((_, index) => overlaps[index] !== 'all')
+    .map(formatScheduledStart)
+    .join('; ');
+  if (names === '') return [];
+  const isNever = overlaps.every((overlap) => overlap === 'none');
+  const what = isNever
+    ? `no run can ever start, because no maintenance window is open at ${names}; change schedule or windows`
+    : `a maintenance window is not always open at ${names}; a start outside the windows is refused`;
+  return [{ severity: isNever ? 'error' : 'note', key: 'schedule', what }];
+}
+
+/**
+ * Reports a timer that never fires in a maintenance window. Use this if the `schedule` setting does not determine the timer's times.
+ *
+ * @param timer - The timer, or `undefined` if this machine has none.
+ * @param startsMs - The times at which the timer will fire.
+ */
+export function findTimerWindowIssues(
+  config: ScheduleConfig,
+  timer: TimerState | undefined,
+  startsMs: readonly number[],
+): readonly ScheduleIssue[] {
+  // An interval can end at any time of day.
+  if (timer?.hasIntervals === true || compareWithWindows(startsMs.map(createWallClock(config.time_zone)), config) !== 'none') return [];
+  const isOverridden = timer !== undefined && isTimerOverridden(timer);
+  const when = isOverridden ? formatTimerTriggers(timer) : 'Sunday at 04:00 by default';
+  const fix = isOverridden ? 'change windows, or the timer: systemctl edit proxroll.timer' : 'set schedule to a time inside a window';
+  const what = `the timer can never start a run, because no window is open when it fires (${when}); ${fix}`;
+  // Without an active timer the windows may only be meant for manual runs.
+  return [{ severity: timer?.isActive === true ? 'error' : 'note', key: 'windows', what }];
+}
+
+/** Lists the packaged timer's starts over the next year. It uses this machine's time zone, whatever `time_zone` says. */
+export function listPackagedStartsMs(nowMs: number): readonly number[] {
+  const now = new Date(nowMs);
+  const nextSunday = now.getDate() + 7 - now.getDay();
+  return Array.from({ length: 53 }, (_, week) => new Date(now.getFullYear(), now.getMonth(), nextSunday + 7 * week, 4).getTime());
+}
+
+/** Returns how many of the wall-clock times fall into a maintenance window. */
+function compareWithWindows(wallClockMinutes: readonly number[], config: ScheduleConfig): 'all' | 'some' | 'none' {
+  const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
+  const inside = wallClockMinutes.filter((minute) => windows.length === 0 || isWindowOpenAt(windows, minute));
+  return inside.length === wallClockMinutes.length ? 'all' : inside.length === 0 ? 'none' : 'some';
+}

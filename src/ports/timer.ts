@@ -1,0 +1,10 @@
+/** Access to `proxroll.timer`, the systemd timer that starts scheduled runs. */
+import type { TimerState } from '../model/time/schedule.ts';
+
+export interface RunTimer {
+  read(): Promise<TimerState>;
+  /** Lists the next times at which a calendar expression is due, in milliseconds since the epoch. */
+  listStarts(calendar: string): Promise<readonly number[]>;
+  /** Makes the timer fire at these times. An empty list restores the packaged schedule. A timer that is off stays off. */
+  apply(calendars: readonly string[]): Promise<void>;
+}

@@ -1,0 +1,147 @@
+/** Tests what `config check`, `config apply` and `status` say about the schedule, given what systemd reports for the timer. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseConfigText } from '../../src/config/load.ts';
+import type { TimerState } from '../../src/model/time/schedule.ts';
+import type { RunTimer } from '../../src/ports/timer.ts';
+import { runFakeCli } from './fake-environment.ts';
+
+process.env['TZ'] = 'UTC';
+
+const configFile = '/etc/proxroll/config.yaml';
+const saturday = 'Sat *-*-* 04:00:00';
+const packaged: TimerState = {
+  isActive: true,
+  calendars: ['Sun *-*-* 04:00:00'],
+  hasIntervals: false,
+  overrides: [],
+  appliedCalendars: [],
+  nextStartMs: Date.parse('2026-03-08T04:00Z'),
+};
+const off = { ...packaged, isActive: false };
+const applied = { ...packaged, calendars: [saturday], appliedCalendars: [saturday] };
+const overridden = { ...packaged, calendars: ['Wed *-*-* 02:00:00'], overrides: ['/etc/override.conf'] };
+
+async function call(argv: readonly string[], text: string, initial?: TimerState | Error) {
+  let state = initial;
+  const written: (readonly string[])[] = [];
+  const timer: RunTimer = {
+    read: () => (state === undefined || state instanceof Error ? Promise.reject(state ?? new Error('no timer')) : Promise.resolve(state)),
+    listStarts: () => Promise.resolve([Date.parse('2026-03-04T02:00Z')]),
+    apply: (calendars) => {
+      written.push(calendars);
+      state = { ...packaged, calendars: calendars.length === 0 ? packaged.calendars : calendars, appliedCalendars: calendars };
+      return Promise.resolve();
+    },
+  };
+  const { exit, out, err } = await runFakeCli(argv, {
+    environment: {
+      readConfig: () => Promise.resolve(parseConfigText(text, configFile)),
+      ...(initial === undefined ? {} : { openTimer: () => Promise.resolve(timer) }),
+    },
+  });
+  return { exit, text: `${out}${err}`.replaceAll(/\s+/g, ' '), written };
+}
+
+const noRemark = /^The configuration is valid(?!.*config\.yaml)/;
+
+const checks: readonly (readonly [title: string, config: string, timer: TimerState | Error | undefined, isValid: boolean, says: RegExp])[] =
+  [
+    ['a schedule inside a window', 'schedule: sat 04:00\nwindows: weekends 03:00-07:00', applied, true, noRemark],
+    ['a schedule without windows', 'schedule: { sat: 04:00 }', applied, true, /valid: Runs start: Sat 04:00, local time Guests/],
+    [
+      'a schedule that never meets a window',
+      'schedule: sat 07:00\nwindows: sat 03:00-07:00',
+      undefined,
+      false,
+      /:1:\d+: schedule: no run can ever start.* Sat 07:00/,
+    ],
+    [
+      'monthly days that never coincide',
+      'schedule: first sat 04:00\nwindows: last sat 03:00-07:00',
+      undefined,
+      false,
+      /no run can ever start/,
+    ],
+    [
+      'monthly days that sometimes coincide',
+      'schedule: fourth sat 04:00\nwindows: last sat 03:00-07:00',
+      undefined,
+      true,
+      /not always open/,
+    ],
+    [
+      'one of two starts outside the windows',
+      'schedule: [sat 04:00, wed 04:00]\nwindows: sat 03:00-07:00',
+      undefined,
+      true,
+      /not always open at Wed 04:00;/,
+    ],
+    ['the default schedule inside a window', 'windows: sun 03:00-07:00', packaged, true, noRemark],
+    [
+      'the default schedule outside the windows',
+      'windows: sat 03:00-07:00',
+      packaged,
+      false,
+      /windows: the timer can never.*Sunday at 04:00 by default/,
+    ],
+    ['the default schedule and a window in another zone', 'windows: sun 03:00-07:00\ntime_zone: Asia/Tokyo', packaged, false, /can never/],
+    ['windows that a disabled timer would miss', 'windows: sat 03:00-07:00', off, true, /can never/],
+    ['an override inside a window', 'windows: wed 01:00-07:00', overridden, true, noRemark],
+    [
+      'an override outside the windows',
+      'windows: sun 03:00-07:00',
+      overridden,
+      false,
+      /can never.*\(Wed \*-\*-\* 02:00:00\).*systemctl edit/,
+    ],
+    ['an override with an interval', 'windows: sun 03:00-07:00', { ...overridden, hasIntervals: true }, true, noRemark],
+    [
+      'an override that hides the schedule',
+      'schedule: sat 04:00',
+      { ...overridden, appliedCalendars: [saturday] },
+      false,
+      /\/etc\/override\.conf overrides it/,
+    ],
+    ['an override that leaves the times alone', 'schedule: sat 04:00', { ...applied, overrides: ['/etc/override.conf'] }, true, noRemark],
+    ['a schedule that is not applied yet', 'schedule: sat 04:00', packaged, true, /to update it: proxroll config apply/],
+    ['a schedule while the timer is off', 'schedule: sat 04:00', off, true, /the timer is off.*systemctl enable --now proxroll\.timer/],
+    ['a timer that cannot be read', 'schedule: sat 04:00', new Error('no bus'), true, /the timer could not be checked: no bus/],
+    ['schedule: off', 'schedule: off', undefined, false, /systemctl disable --now proxroll\.timer/],
+    ['a schedule without days', 'schedule: 04:00', undefined, false, /for every day write: daily 04:00/],
+    ['a schedule that YAML has split at a comma', 'schedule: [sat,sun 04:00]', undefined, false, /in quotes: \['sat,sun 04:00'\]/],
+    ['a range as the schedule', 'schedule: sun 04:00-08:00', undefined, false, /put the range in windows/],
+  ];
+for (const [title, config, timer, isValid, says] of checks)
+  test(`config check ${isValid ? 'accepts' : 'refuses'} ${title}`, async () => {
+    const { exit, text } = await call(['config', 'check'], config, timer);
+    assert.match(text, says);
+    assert.equal(exit === 0, isValid);
+  });
+
+test('config apply changes the timer only if the schedule has changed', async () => {
+  assert.deepEqual((await call(['config', 'apply'], 'schedule: sat 04:00', packaged)).written, [[saturday]]);
+  assert.deepEqual((await call(['config', 'apply'], 'schedule: sat 04:00', applied)).written, []);
+  assert.deepEqual((await call(['config', 'apply'], '{}', applied)).written, [[]]);
+  assert.deepEqual((await call(['config', 'apply'], '{}', overridden)).written, []);
+});
+
+test('config apply leaves the timer alone if the configuration is invalid or is not the one that the timer uses', async () => {
+  const results = [
+    await call(['config', 'apply'], 'schedule: often', applied),
+    await call(['-c', '/tmp/trial.yaml', 'config', 'apply'], '{}', applied),
+  ];
+  assert.deepEqual(
+    results.map(({ exit, written }) => [exit === 0, written]),
+    [
+      [false, []],
+      [false, []],
+    ],
+  );
+});
+
+test('shows the next start that systemd reports, and says if it will be refused', async () => {
+  assert.equal((await call(['config', 'apply'], '{}', packaged)).text, 'Next scheduled run: Sun 2026-03-08 04:00 ');
+  assert.match((await call(['config', 'apply'], 'windows: sat 03:00-07:00', packaged)).text, /04:00\. It will be refused/);
+  assert.match((await call(['config', 'apply'], '{}', off)).text, /^No run is scheduled\./);
+});
