@@ -16,18 +16,30 @@ import { buildLargeClusterState, type ClusterSize } from './large-cluster.ts';
 
 const sizes: readonly (ClusterSize & { readonly limitMs: number })[] = [
   { nodes: 32, guests: 1_000, limitMs: 1_000 },
+  { nodes: 64, guests: 1_000, limitMs: 1_000 },
   { nodes: 64, guests: 10_000, limitMs: 5_000 },
 ];
 
 export const planningBenchmark: Benchmark = {
   name: 'plan',
-  about: 'CPU time of all checks and the plan for 32 nodes with 1,000 guests and 64 with 10,000',
+  about: 'CPU time of all checks and the plan for 1,000 and 10,000 guests, and how it grows',
   measure: async (_args, size) => {
     const measured = size === 'tiny' ? [{ nodes: 4, guests: 20, limitMs: 1_000 }] : sizes;
-    const figures = measured.flatMap((each) => measurePlanningTime(each, size === 'tiny' ? 1 : 5));
-    return [...figures, ...(await measurePlanningMemory(measured))];
+    const timings = measured.map((each) => ({ ...each, ...measurePlanningTime(each, size === 'tiny' ? 1 : 5) }));
+    return [...timings.flatMap(({ figures }) => figures), ...compareWithLargest(timings), ...(await measurePlanningMemory(measured))];
   },
 };
+
+/** Ten times the guests may cost at most ten times the CPU time. */
+function compareWithLargest(timings: readonly (ClusterSize & PlanningTime)[]): readonly Measurement[] {
+  const largest = timings.at(-1);
+  if (largest === undefined) return [];
+  return timings.slice(0, -1).map((smaller) => {
+    const ratio = largest.cpuMs / smaller.cpuMs;
+    const what = `${formatClusterSize(largest)} against ${formatClusterSize(smaller)}`;
+    return { what, measured: `${ratio.toFixed(1)} times`, budget: buildMaxBudget(ratio, 10, '10 times') };
+  });
+}
 
 async function measurePlanningMemory(measured: readonly ClusterSize[]): Promise<readonly Measurement[]> {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
@@ -51,7 +63,12 @@ function formatClusterSize({ nodes, guests }: ClusterSize): string {
   return `${nodes} nodes, ${guests.toLocaleString('en')} guests`;
 }
 
-function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], rounds: number): readonly Measurement[] {
+interface PlanningTime {
+  readonly cpuMs: number;
+  readonly figures: readonly Measurement[];
+}
+
+function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], rounds: number): PlanningTime {
   const state = buildLargeClusterState(size);
   const policy = config();
   const title = formatClusterSize(size);
@@ -68,13 +85,14 @@ function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], round
     found = `${clusterPlan?.tracks.length ?? 0} nodes planned, ${findings.length} findings`;
   }
   const both = computeMedian(checkMs) + computeMedian(planMs);
-  return [
+  const figures = [
     { what: `${title}: checks`, measured: `${computeMedian(checkMs).toFixed(0)} ms` },
     { what: `${title}: plan`, measured: `${computeMedian(planMs).toFixed(0)} ms` },
     { what: `${title}: both`, measured: `${both.toFixed(0)} ms of CPU`, budget: buildMaxBudget(both, limitMs, `${limitMs / 1000} s`) },
     { what: `${title}: first round, before JIT compilation`, measured: `${((checkMs[0] ?? 0) + (planMs[0] ?? 0)).toFixed(0)} ms` },
     { what: `${title}: outcome`, measured: found },
   ];
+  return { cpuMs: both, figures };
 }
 
 function measureCpuMs(work: () => void): number {

@@ -53,9 +53,14 @@ function packGreedily(order: readonly BinPackingItem[], bins: readonly PackingBi
   const placed = new Map<number, string>();
   const unplaced: BinPackingItem[] = [];
   for (const item of order) {
-    const target = item.allowed
-      .filter((name) => (freeBytes.get(name) ?? -1) >= item.bytes)
-      .sort((a, b) => prefer(freeBytes.get(a) ?? 0, freeBytes.get(b) ?? 0) || compareNamesIgnoringCase(a, b))[0];
+    let target: string | undefined;
+    let targetBytes = 0;
+    for (const name of item.allowed) {
+      const bytes = freeBytes.get(name) ?? -1;
+      if (bytes < item.bytes) continue;
+      if (target === undefined || (prefer(bytes, targetBytes) || compareNamesIgnoringCase(name, target)) < 0)
+        [target, targetBytes] = [name, bytes];
+    }
     if (target === undefined) unplaced.push(item);
     else {
       placed.set(item.id, target);

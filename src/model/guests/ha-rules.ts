@@ -43,7 +43,16 @@ export function listHaTargetNodes(guest: GuestFacts, cluster: ClusterState): rea
 /** Returns true if the HA manager moves the guest back once its node is available again. */
 export function hasHaFailback(guest: GuestFacts, cluster: ClusterState): boolean {
   const sid = getHaServiceId(guest);
-  return getActiveHa(cluster)?.services.find((service) => service.sid === sid)?.failback !== false;
+  return findHaService(sid, getActiveHa(cluster)?.services ?? [])?.failback !== false;
+}
+
+/** The services are indexed once, because a search for each of thousands of guests would take quadratic time. */
+const serviceIndexCache = new WeakMap<ActiveHaFacts['services'], ReadonlyMap<string, ActiveHaFacts['services'][number]>>();
+
+function findHaService(sid: string, services: ActiveHaFacts['services']): ActiveHaFacts['services'][number] | undefined {
+  const index = serviceIndexCache.get(services) ?? new Map(services.map((service) => [service.sid, service]));
+  serviceIndexCache.set(services, index);
+  return index.get(sid);
 }
 
 /** Lists the HA services that run on a node or are migrating to it. The HA manager counts these services to find the least loaded node. */
@@ -59,7 +68,7 @@ function findRuleViolations(rule: HaRule, sid: string, target: string, ha: Activ
     return rule.strict && !rule.nodes.includes(target)
       ? [`the HA rule ${rule.id} allows ${rule.nodes.length === 0 ? 'no node' : rule.nodes.join(', ')} only`]
       : [];
-  const home = ha.services.find((service) => service.sid === sid)?.node;
+  const home = findHaService(sid, ha.services)?.node;
   const partners = ha.services
     .filter((service) => service.sid !== sid && rule.services.includes(service.sid) && isServiceRunning(service))
     .map((service) => ({ sid: service.sid, on: service.target ?? service.node }));

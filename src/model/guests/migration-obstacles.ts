@@ -53,28 +53,85 @@ export function findMigrationObstacles(
   return [
     ...findTargetNodeObstacles(node, cluster, options),
     ...findReasonsGuestCannotMove(guest, cluster, options),
-    ...findCompatibilityObstacles(guest, node, cluster, options),
+    ...createCompatibilityCheck(guest, cluster, options)(node),
   ];
 }
 
-/** Lists the incompatibilities between the guest and the target in storages, replicas, mappings, files, CPUs and versions. */
-export function findCompatibilityObstacles(
+/**
+ * Returns a function that lists the incompatibilities between the guest and a target in storages, replicas, mappings, files, CPUs and
+ * versions. Create it once to check many targets.
+ */
+export function createCompatibilityCheck(
   guest: GuestFacts,
-  target: NodeFacts,
   cluster: ClusterState,
   options: MigrationCheckOptions = {},
-): readonly string[] {
-  return [
-    ...findStorageObstacles(guest, target.name, cluster),
-    ...findReplicationObstacles(guest, target.name, cluster, options),
-    ...findDiskCapacityObstacles(guest, target.name, cluster, options),
-    ...findMappingObstacles(guest, target.name, cluster),
-    ...findMissingHostPaths(guest, target, cluster, options.way),
-    ...findCpuCountObstacles(guest, target),
-    ...findNetworkObstacles(guest, target, cluster),
-    ...findHaRuleObstacles(guest, target.name, cluster),
-    ...findPlatformObstacles(guest, target, cluster, options),
-  ];
+): (target: NodeFacts) => readonly string[] {
+  const requirements = getHostRequirements(guest, options);
+  const cache = getRequirementCache(requirements, cluster);
+  const hasLocalVolumes = listLocalDisks(guest, cluster).length > 0;
+  return (target) => {
+    const unmet = cache.get(target) ?? findUnmetRequirements(requirements, target, cluster);
+    cache.set(target, unmet);
+    return [
+      ...unmet.storages,
+      ...findReplicationObstacles(guest, target.name, cluster, options),
+      ...(hasLocalVolumes ? findDiskCapacityObstacles(guest, target.name, cluster, options) : []),
+      ...findMappingObstacles(guest, target.name, cluster),
+      ...findMissingHostPaths(guest, target, cluster, options.way),
+      ...unmet.hardware,
+      ...findHaRuleObstacles(guest, target.name, cluster),
+      ...unmet.platform,
+    ];
+  };
+}
+
+/** What a guest needs from any node that runs it. It leaves out the guest's identity, so most guests of a node have equal requirements. */
+interface HostRequirements {
+  readonly source: string;
+  /** True if the guest keeps running while it migrates. */
+  readonly isLive: boolean;
+  readonly allowsOlderQemu: boolean;
+  /** This is missing if the guest's configuration is unknown. */
+  readonly storages?: readonly string[];
+  readonly bridges?: readonly string[];
+  readonly processors?: number | undefined;
+  readonly boundFrom?: number | undefined;
+  readonly cpuType?: string | undefined;
+  readonly machine?: string | undefined;
+  readonly vncClipboard?: boolean | undefined;
+}
+
+function getHostRequirements(guest: GuestFacts, { way, olderTargets }: MigrationCheckOptions): HostRequirements {
+  // The CPU model and QEMU version do not matter for a container, because it restarts on the target.
+  const isLive = guest.kind === 'qemu' && (way === undefined || isLiveMigration(way, guest));
+  const migration = { source: guest.node, isLive, allowsOlderQemu: olderTargets === 'allow' };
+  if (!guest.config.known) return migration;
+  const { volumes, bridges, processors = 1, boundFrom = 0, cpuType, machine, vncClipboard } = guest.config.value;
+  const storages = [...new Set(volumes.flatMap((volume) => volume.storage ?? []))].sort();
+  return { ...migration, storages, bridges, processors, boundFrom, cpuType, machine, vncClipboard };
+}
+
+type UnmetRequirements = Readonly<Record<'storages' | 'hardware' | 'platform', readonly string[]>>;
+
+function findUnmetRequirements(requirements: HostRequirements, target: NodeFacts, cluster: ClusterState): UnmetRequirements {
+  const source = cluster.nodes.find(({ name }) => name === requirements.source);
+  return {
+    storages: findStorageObstacles(requirements, target.name, cluster),
+    hardware: [...findCpuCountObstacles(requirements, target), ...findNetworkObstacles(requirements, source, target, cluster)],
+    platform: findPlatformObstacles(requirements, getHostFacts(source), getHostFacts(target)),
+  };
+}
+
+/** Guests with equal requirements share their results, because thousands of guests are checked against dozens of nodes. */
+const requirementCaches = new WeakMap<ClusterState, Map<string, Map<NodeFacts, UnmetRequirements>>>();
+
+function getRequirementCache(requirements: HostRequirements, cluster: ClusterState): Map<NodeFacts, UnmetRequirements> {
+  const caches = requirementCaches.get(cluster) ?? new Map<string, Map<NodeFacts, UnmetRequirements>>();
+  requirementCaches.set(cluster, caches);
+  const key = JSON.stringify(requirements);
+  const cache = caches.get(key) ?? new Map<NodeFacts, UnmetRequirements>();
+  caches.set(key, cache);
+  return cache;
 }
 
 /** Lists the reasons why the node cannot accept any guests right now. */
@@ -173,11 +230,15 @@ function findMappingObstacles(guest: GuestFacts, target: string, cluster: Cluste
  * Lists the guest's networks and bridges that the target lacks. A bridge that is not visible on the guest's current node either cannot be
  * checked, so it is not reported.
  */
-function findNetworkObstacles(guest: GuestFacts, target: NodeFacts, { networkNodes = {}, nodes }: ClusterState): readonly string[] {
-  if (!guest.config.known || guest.config.value.bridges.length === 0) return [];
-  const onSource = getLinkSet(nodes.find(({ name }) => name === guest.node));
+function findNetworkObstacles(
+  { bridges = [] }: HostRequirements,
+  source: NodeFacts | undefined,
+  target: NodeFacts,
+  { networkNodes = {} }: ClusterState,
+): readonly string[] {
+  const onSource = getLinkSet(source);
   const onTarget = getLinkSet(target);
-  return guest.config.value.bridges.flatMap((bridge) => {
+  return bridges.flatMap((bridge) => {
     if (networkNodes[bridge]?.includes(target.name) === false) return [`its network ${bridge} is not on that node`];
     return onSource?.has(bridge) === true && onTarget?.has(bridge) === false ? [`its bridge ${bridge} is not up on that node`] : [];
   });
@@ -221,27 +282,15 @@ function findReplicationObstacles(
   return [];
 }
 
-function findStorageObstacles(guest: GuestFacts, target: string, cluster: ClusterState): readonly string[] {
-  const { config } = guest;
-  if (!config.known) return [];
+function findStorageObstacles({ storages }: HostRequirements, target: string, cluster: ClusterState): readonly string[] {
+  if (storages === undefined) return [];
   if (!cluster.storages.known) return [`the storages are unknown (${cluster.storages.why})`];
   const rows = indexStoragesByNode(cluster.storages.value);
-  return listConfigStorages(config.value).flatMap((id) => {
+  return storages.flatMap((id) => {
     const row = rows.get(`${target}/${id}`);
     if (row === undefined) return [`storage ${id} is not enabled on that node`];
     return row.available ? [] : [`storage ${id} is not available on that node`];
   });
-}
-
-const storageListCache = new WeakMap<GuestConfig, readonly string[]>();
-
-/** Lists the storages that must exist on any node that runs the guest. */
-function listConfigStorages(config: GuestConfig): readonly string[] {
-  const cached = storageListCache.get(config);
-  if (cached !== undefined) return cached;
-  const storages = [...new Set(config.volumes.flatMap((volume) => volume.storage ?? []))].sort();
-  storageListCache.set(config, storages);
-  return storages;
 }
 
 /**
@@ -261,30 +310,21 @@ function findLinkedCloneObstacles(volumes: readonly GuestVolume[], { node }: Gue
  * Checks that the target has enough CPUs. qemu-server refuses to start a VM with more vCPUs than the node has, and taskset rejects an
  * affinity to CPUs that do not exist.
  */
-function findCpuCountObstacles({ config }: GuestFacts, { processors: onTarget }: NodeFacts): readonly string[] {
-  if (!config.known || onTarget === undefined) return [];
-  const { processors = 1, boundFrom = 0 } = config.value;
+function findCpuCountObstacles({ processors, boundFrom = 0 }: HostRequirements, { processors: onTarget }: NodeFacts): readonly string[] {
+  if (processors === undefined || onTarget === undefined) return [];
   if (processors > onTarget) return [`it has ${processors} vCPUs, but that node has only ${onTarget}`];
   return boundFrom >= onTarget ? [`its CPU affinity starts at CPU ${boundFrom}, but that node has only ${onTarget}`] : [];
 }
 
-function findPlatformObstacles(
-  guest: GuestFacts,
-  target: NodeFacts,
-  cluster: ClusterState,
-  options: MigrationCheckOptions,
-): readonly string[] {
-  const from = getHostFacts(cluster.nodes.find((candidate) => candidate.name === guest.node));
-  const to = getHostFacts(target);
+function findPlatformObstacles(requirements: HostRequirements, from: HostFacts | undefined, to: HostFacts | undefined): readonly string[] {
   if (from === undefined || to === undefined) return [];
-  // The CPU model and QEMU version do not matter for a container, because it restarts on the target.
-  const live = guest.kind === 'qemu' && (options.way === undefined || isLiveMigration(options.way, guest));
+  const { isLive, allowsOlderQemu } = requirements;
   return [
     ...findMajorVersionObstacles(from, to),
-    ...(live ? findCpuModelObstacles(guest, from, to) : []),
-    ...(live && options.olderTargets !== 'allow' ? findQemuVersionObstacles(from, to) : []),
-    ...findMachineVersionObstacles(guest, to),
-    ...(live ? findClipboardObstacles(guest, from, to) : []),
+    ...(isLive ? findCpuModelObstacles(requirements, from, to) : []),
+    ...(isLive && !allowsOlderQemu ? findQemuVersionObstacles(from, to) : []),
+    ...findMachineVersionObstacles(requirements, to),
+    ...(isLive ? findClipboardObstacles(requirements, from, to) : []),
   ];
 }
 
@@ -304,8 +344,8 @@ function getQemuVersion({ versions }: HostFacts): string | undefined {
 }
 
 /** A running VM keeps its CPU type, so type `host` needs the same CPU model on the target. Live migration never works between vendors. */
-function findCpuModelObstacles(guest: GuestFacts, from: HostFacts, to: HostFacts): readonly string[] {
-  const asHost = guest.config.known && guest.config.value.cpuType === 'host';
+function findCpuModelObstacles({ cpuType }: HostRequirements, from: HostFacts, to: HostFacts): readonly string[] {
+  const asHost = cpuType === 'host';
   if (!from.cpuModel.known || !to.cpuModel.known)
     return asHost ? ['its CPU type is host, but the CPU models of the nodes are unknown'] : [];
   const [onSource, onTarget] = [from.cpuModel.value, to.cpuModel.value];
@@ -331,8 +371,7 @@ function findQemuVersionObstacles(from: HostFacts, to: HostFacts): readonly stri
 }
 
 /** A VM with a pinned machine version starts only if QEMU knows that version. */
-function findMachineVersionObstacles(guest: GuestFacts, to: HostFacts): readonly string[] {
-  const machine = guest.config.known ? guest.config.value.machine : undefined;
+function findMachineVersionObstacles({ machine }: HostRequirements, to: HostFacts): readonly string[] {
   const wanted = /-(\d+\.\d+)(\+pve\d+)?$/.exec(machine ?? '')?.[1];
   const onTarget = getQemuVersion(to);
   if (machine === undefined || wanted === undefined || onTarget === undefined) return [];
@@ -342,8 +381,8 @@ function findMachineVersionObstacles(guest: GuestFacts, to: HostFacts): readonly
 }
 
 /** A VM with the VNC clipboard cannot be migrated live on Proxmox VE 8, or on version 9 with a QEMU older than 10.1. */
-function findClipboardObstacles(guest: GuestFacts, ...hosts: readonly HostFacts[]): readonly string[] {
-  if (!guest.config.known || guest.config.value.vncClipboard !== true) return [];
+function findClipboardObstacles({ vncClipboard }: HostRequirements, ...hosts: readonly HostFacts[]): readonly string[] {
+  if (vncClipboard !== true) return [];
   const old = hosts.some((host) => {
     const [qemu, major] = [getQemuVersion(host), getPveMajorVersion(host)];
     return major === undefined || major < 9 || qemu === undefined || compareVersions(getUpstreamVersion(qemu), '10.1') < 0;

@@ -7,7 +7,7 @@ import { formatBytes } from '../../../model/text/format.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import {
   findMigrationObstacles,
-  findCompatibilityObstacles,
+  createCompatibilityCheck,
   findReasonsGuestCannotMove,
   findTargetNodeObstacles,
   type MigrationCheckOptions,
@@ -155,15 +155,12 @@ export function placeGuests(
   for (const guest of guests) {
     const migrationOptions = getMigrationOptions(guest, cluster, config, options);
     const guestObstacles = findReasonsGuestCannotMove(guest, cluster, migrationOptions);
+    const findIncompatibilities = createCompatibilityCheck(guest, cluster, migrationOptions);
     const obstaclesByNode = targets
       .filter((target) => target.name !== guest.node)
       .map((target) => ({
         node: target.name,
-        why: [
-          ...(unfit.get(target.name) ?? []),
-          ...guestObstacles,
-          ...findCompatibilityObstacles(guest, target, cluster, migrationOptions),
-        ],
+        why: [...(unfit.get(target.name) ?? []), ...guestObstacles, ...findIncompatibilities(target)],
       }));
     const allowed = obstaclesByNode.filter(({ why }) => why.length === 0).map(({ node }) => node);
     const bytes = getRequiredMemoryBytes(guest);

@@ -10,7 +10,7 @@ import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/s
 import type { PlacementMove, PlacementGuest, PlacementProblem, PlacementAffinityRule } from '../placement/solver/problem.ts';
 import { solvePlacement, type PlacementSolution } from '../placement/solver/solve.ts';
 import {
-  findCompatibilityObstacles,
+  createCompatibilityCheck,
   findReasonsGuestCannotMove,
   findTargetNodeObstacles,
 } from '../../../model/guests/migration-obstacles.ts';
@@ -110,9 +110,9 @@ function buildPlacementProblem(
     for (const guest of listActiveGuests(cluster, name)) {
       if (!isMigratedOnDrain(guest, cluster, config)) continue;
       const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+      const findIncompatibilities = createCompatibilityCheck(guest, cluster, options);
       const allowed = cluster.nodes.map(
-        (target, index) =>
-          target.name === name || (unfit[index] !== true && findCompatibilityObstacles(guest, target, cluster, options).length === 0),
+        (target, index) => target.name === name || (unfit[index] !== true && findIncompatibilities(target).length === 0),
       );
       // A guest with no possible target is left out, because a preflight check reports it. The moves of the other guests are still planned.
       if (allowed.filter(Boolean).length < 2) continue;

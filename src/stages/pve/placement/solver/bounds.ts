@@ -47,7 +47,13 @@ export function findMemoryShortage(problem: PlacementProblem): MemoryShortage | 
   const { nodes, guests, turns } = problem;
   const all = nodes.map(() => true);
   const groups = new Map<string, readonly boolean[]>([[maskToKey(all), all]]);
+  const seenMasks = new Set<readonly boolean[]>();
   for (const guest of guests) {
+    // Thousands of guests share one array of allowed nodes, which only needs to be examined once.
+    if (guest.allowed[guest.node] === true) {
+      if (seenMasks.has(guest.allowed)) continue;
+      seenMasks.add(guest.allowed);
+    }
     const mask = nodes.map((_, node) => guest.allowed[node] === true || guest.node === node);
     groups.set(maskToKey(mask), mask);
   }

@@ -31,6 +31,8 @@ export class TentativeGuestPlacement {
   readonly #freeBytes: number[];
   /** Maps each HA guest to the node that the HA manager picks, even if the guest does not fit there. */
   readonly #haTargets = new Map<number, number>();
+  /** The number of HA services that the HA manager counts on each node. It is updated with every move, because recounting is slow. */
+  readonly #haServiceCounts: number[];
   unplaced: number[] = [];
 
   constructor(node: number, problem: PlacementProblem, state: PlacementSolverState, rank: TargetNodeRanking) {
@@ -40,6 +42,8 @@ export class TentativeGuestPlacement {
     this.#rank = rank;
     this.#nodeByGuest = [...state.nodeByGuest];
     this.#freeBytes = [...state.freeBytes];
+    this.#haServiceCounts = problem.nodes.map((_, index) => problem.services?.[index] ?? 0);
+    this.#nodeByGuest.forEach((_, guest) => this.#countHaService(guest, 1));
   }
 
   createEmpty(): TentativeGuestPlacement {
@@ -111,7 +115,7 @@ export class TentativeGuestPlacement {
   }
 
   #assign(guest: number, node: number): void {
-    this.#nodeByGuest[guest] = node;
+    this.#relocate(guest, () => (this.#nodeByGuest[guest] = node));
     this.#freeBytes[node] = (this.#freeBytes[node] ?? 0) - this.#getBytes(guest);
   }
 
@@ -197,14 +201,10 @@ export class TentativeGuestPlacement {
 
   /** Sorts nodes as the HA manager does: by rule priority, then by the lowest memory usage or the fewest services, then by name. */
   #rankHaTargets(group: readonly number[]): readonly number[] {
-    const { nodes, guests, services: others } = this.#problem;
+    const { nodes, guests } = this.#problem;
     const sent = this.#haTargets.get(group[0] ?? -1);
     if (sent !== undefined) return [sent];
-    const services = nodes.map((_, node) => others?.[node] ?? 0);
-    this.#nodeByGuest.forEach((node, other) => {
-      const there = this.#haTargets.get(other) ?? node;
-      if (guests[other]?.mover === 'manager') services[there] = (services[there] ?? 0) + 1;
-    });
+    const services = this.#haServiceCounts;
     const getPriority = (node: number, memberGuest = group[0]) => {
       const { managed, allowed } = guests[memberGuest ?? 0] ?? {};
       return managed === undefined ? (allowed?.[node] === true ? 0 : undefined) : managed.priorities[node];
@@ -232,7 +232,7 @@ export class TentativeGuestPlacement {
     const group = this.#getAffinityGroup(guest);
     const sent = this.findHaTarget(guest);
     const target = this.#findFittingHaTarget(group);
-    if (sent !== undefined) for (const memberGuest of group) this.#haTargets.set(memberGuest, sent);
+    if (sent !== undefined) for (const memberGuest of group) this.#relocate(memberGuest, () => this.#haTargets.set(memberGuest, sent));
     for (const memberGuest of group)
       if (target !== undefined) this.#move(memberGuest, target);
       else if (!this.unplaced.includes(memberGuest)) this.unplaced.push(memberGuest);
@@ -384,7 +384,20 @@ export class TentativeGuestPlacement {
     const bytes = this.#getBytes(guest);
     this.#freeBytes[from] = (this.#freeBytes[from] ?? 0) + bytes;
     this.#freeBytes[to] = (this.#freeBytes[to] ?? 0) - bytes;
-    this.#nodeByGuest[guest] = to;
+    this.#relocate(guest, () => (this.#nodeByGuest[guest] = to));
+  }
+
+  /** Applies a change to the guest's node or HA target, and keeps the service counts in step with it. */
+  #relocate(guest: number, change: () => void): void {
+    this.#countHaService(guest, -1);
+    change();
+    this.#countHaService(guest, 1);
+  }
+
+  #countHaService(guest: number, difference: 1 | -1): void {
+    if (this.#problem.guests[guest]?.mover !== 'manager') return;
+    const node = this.#haTargets.get(guest) ?? this.#nodeByGuest[guest] ?? 0;
+    this.#haServiceCounts[node] = (this.#haServiceCounts[node] ?? 0) + difference;
   }
 
   #getBytes(guest: number): number {
