@@ -110,11 +110,11 @@
 
 # Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook.
 # `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of
-# each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run
-# pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE
-# forwards it to its own notification targets. `receivers: {}` turns that off.
+# each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll
+# reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do;
+# Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.
 # (mapping to a value in one of several formats)
-#receivers: {root: {kind: mail, severity: warning, about: [paused, failed, blocked, finished, not-back], to: [root]}, root-reboots: {kind: mail, severity: info, about: [planned, reboot], to: [root]}}
+#receivers: {root: {kind: mail, severity: info, about: [planned, own-reboot, paused, failed, blocked, result, not-back], to: [root]}}
 
 # Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.
 # (true or false)

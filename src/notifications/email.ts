@@ -39,13 +39,19 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
     to: receiver.to,
     // A line break in the subject would start a new header.
     subject: toSingleLine(formatMailSubject(message)),
-    text: `${formatNotificationSubject(message)}\n\n${formatPlainTextBody(message)}\n\n${formatFooter(message, attachmentNote)}\n`,
+    text: `${[formatNotificationSubject(message), formatPlainTextBody(message), ...formatTextLinks(message), formatFooter(message, attachmentNote)].join('\n\n')}\n`,
     html: renderEmailHtml(message, attachmentNote),
     atMs: message.atMs,
     ...(report === undefined || bytes > maxAttachmentBytes
       ? {}
       : { attached: { name: `proxroll-${message.run ?? 'run'}.html`, html: report } }),
   };
+}
+
+/** Returns one paragraph with the links that the text does not contain yet, or nothing if there are none. */
+function formatTextLinks({ links = [], facts }: NotificationMessage): readonly string[] {
+  const lines = links.filter(({ url }) => !facts.some(({ value }) => value === url)).map(({ label, url }) => `${label}: ${url}`);
+  return lines.length === 0 ? [] : [lines.join('\n')];
 }
 
 /** These background colours are dark enough for white text. */
@@ -57,7 +63,8 @@ const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
 };
 
 function renderEmailHtml(message: NotificationMessage, attachmentNote: string): string {
-  const { outcome, text, facts, severity, cluster, host } = message;
+  const { outcome, text, facts, severity, cluster, host, links = [] } = message;
+  const anchors = links.map(({ label, url }) => `<a href="${escapeHtml(url)}" style="color:#0b57d0;">${escapeHtml(label)}</a>`);
   const where = cluster === '' || cluster === host ? host : `${cluster}, ${host}`;
   const cell = 'padding:8px 12px;border-top:1px solid #d9dde3;vertical-align:top;text-align:left;';
   const rows = facts.map(
@@ -77,6 +84,7 @@ function renderEmailHtml(message: NotificationMessage, attachmentNote: string): 
     rows.length === 0
       ? ''
       : `<tr><td style="padding:14px 4px;"><table style="width:100%;border-collapse:collapse;font-size:14px;">${rows.join('')}</table></td></tr>`,
+    anchors.length === 0 ? '' : `<tr><td style="padding:4px 16px;font-weight:600;">${anchors.join(' · ')}</td></tr>`,
     `<tr><td style="padding:10px 16px 14px;font-size:13px;color:#57606a;">${escapeHtml(formatFooter(message, attachmentNote))}</td></tr>`,
     '</table></body></html>',
     '',

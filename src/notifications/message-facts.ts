@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { getWebUiUrl } from '../model/network/address.ts';
 import { pluralize } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
-import type { NotificationMessage, NotificationFact } from '../model/notifications/message.ts';
+import type { NotificationMessage, NotificationFact, NotificationLink } from '../model/notifications/message.ts';
+import { isEmptyPlan } from '../model/plan/plan.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
@@ -27,8 +28,12 @@ export function buildFullAndBriefNotificationFacts(
   return { facts: toNotificationFacts(...full), ...(isDeepStrictEqual(brief, full) ? {} : { brief: toNotificationFacts(...brief) }) };
 }
 
-export function getNotificationRunFields(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
-  return { cluster: state.cluster, host: state.node, run: state.run, atMs };
+export function getNotificationRunFields(
+  state: RunState,
+  atMs: number,
+): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs' | 'hadEmptyPlan'> {
+  const hadEmptyPlan = state.plan !== undefined && isEmptyPlan(state.plan);
+  return { cluster: state.cluster, host: state.node, run: state.run, atMs, ...(hadEmptyPlan ? { hadEmptyPlan } : {}) };
 }
 
 /** Lists the result of each machine, one per line. */
@@ -102,20 +107,37 @@ export function listGuestsDownNotificationFacts(state: RunState): readonly NameV
 const problemsPage = '/pve-docs/proxroll.html';
 
 /**
- * Adds links to proxroll's web page, to the troubleshooting advice for the message's code, and to the node's shell.
+ * Adds links to proxroll's web page, to the troubleshooting advice for the message's code, and to the node's shell. The last message of
+ * a run also says in its text where the report is, because not every receiver can show links.
  *
  * @param web - The URL of the Proxmox VE web interface. Without it, no links are added.
  * @param hasPage - Whether proxroll's own web page is enabled.
  */
 export function addNotificationLinks(message: NotificationMessage, web: string | undefined, hasPage = false): NotificationMessage {
-  const { kind, code, run, host } = message;
-  if (web === undefined) return message;
-  const [label, path] = kind === 'planned' ? ['See the plan', 'plan'] : ['See the run', ''];
+  const { code, run, host } = message;
+  const page = web === undefined || !hasPage ? undefined : buildPageLink(message, getWebUiUrl(web));
+  const withReport = hasReport(message)
+    ? addFact(message, { name: 'report', value: page?.url ?? `on ${host}: proxroll report ${run ?? ''}` })
+    : message;
+  if (web === undefined) return withReport;
   const links = [
-    ...(hasPage ? [{ label, url: `${getWebUiUrl(web)}/${path}` }] : []),
+    ...(page === undefined ? [] : [page]),
     ...(code === undefined ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
     // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
     ...(run === undefined ? [] : [{ label: `Shell on ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];
-  return links.length === 0 ? message : { ...message, links };
+  return links.length === 0 ? withReport : { ...withReport, links };
+}
+
+function hasReport({ kind, run }: NotificationMessage): boolean {
+  return run !== undefined && (kind === 'finished' || kind === 'abandoned');
+}
+
+function buildPageLink(message: NotificationMessage, pageUrl: string): NotificationLink {
+  if (hasReport(message)) return { label: 'See the report', url: `${pageUrl}/runs/${message.run ?? ''}` };
+  return message.kind === 'planned' ? { label: 'See the plan', url: `${pageUrl}/plan` } : { label: 'See the run', url: `${pageUrl}/` };
+}
+
+function addFact({ brief, ...message }: NotificationMessage, fact: NotificationFact): NotificationMessage {
+  return { ...message, facts: [...message.facts, fact], ...(brief === undefined ? {} : { brief: [...brief, fact] }) };
 }

@@ -23,6 +23,7 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
     ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
+    ...(step.node === state.node ? { isOwnReboot: true } : {}),
     outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
     text: step.node === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
     ...buildFullAndBriefNotificationFacts(

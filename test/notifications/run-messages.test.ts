@@ -23,7 +23,7 @@ test('notifies only at the start, before each reboot and at the end of a run', (
   ]);
 });
 
-test('by default notifies root of each reboot and the end, failures first, but not of the start', () => {
+test("by default notifies root of the end, failures first, but not of the start or of another node's reboot", () => {
   const receivers = Object.values(configSchema.parse({}).receivers);
   const left = ['apt-get dist-upgrade failed'];
   const failed: TimedEvent = [
@@ -36,10 +36,7 @@ test('by default notifies root of each reboot and the end, failures first, but n
     event.type === 'plan.made' ? { ...event, plan: { ...event.plan, machines } } : event,
   ]);
   const mails = buildMessages(reported).filter((message) => receivers.some((receiver) => receiverAcceptsMessage(receiver, message)));
-  assert.deepEqual(mails.map(formatNotificationSubject), [
-    'pve2 is about to reboot (homelab)',
-    'ct 111 (shop) failed, 2 nodes patched, 1 warning (homelab)',
-  ]);
+  assert.deepEqual(mails.map(formatNotificationSubject), ['ct 111 (shop) failed, 2 nodes patched, 1 warning (homelab)']);
 });
 
 test('names skipped machines in the subject of the final message', () => {

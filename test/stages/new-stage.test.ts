@@ -47,14 +47,13 @@ test('continues after a machine fails, and names that machine in every output', 
   assert.match(await outputOf('metrics'), /^proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1$/m);
 });
 
-test('notifies root of each reboot and of a failed machine by name, and sends monitoring no success', async () => {
+test("notifies root of the local node's reboot and of a failed machine by name, and sends monitoring no success", async () => {
   bulbs.set('attic', 'broken').set('hall', 'old');
   const service = await cluster();
   const reported: string[] = [];
   service.onTold = (receiver, { outcome }) => reported.push(`${receiver}: ${outcome}`);
   await service.runs();
-  const reboots = ['pve3', 'pve2', 'pve1'].map((node) => `root-reboots: ${node} is about to reboot`);
-  assert.deepEqual(reported, [...reboots, 'root: attic failed, 3 nodes and 1 machine patched']);
+  assert.deepEqual(reported, ['root: pve1 is about to reboot', 'root: attic failed, 3 nodes and 1 machine patched']);
   assert.doesNotMatch((await service.calls(['metrics'])).out, /proxroll_last_success/);
 });
 

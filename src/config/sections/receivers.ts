@@ -1,6 +1,6 @@
 /** Defines the settings of a notification receiver. The configuration only says where to read a secret, and never contains one. */
 import { z } from 'zod';
-import { notificationKinds, notificationSeverities, findUnknownWebhookPlaceholders } from '../../model/notifications/message.ts';
+import { notificationTopics, notificationSeverities, findUnknownWebhookPlaceholders } from '../../model/notifications/message.ts';
 import { absolutePathSchema, hostSchema, portSchema, commandArgvSchema } from './value-schemas.ts';
 
 /** The forms `Name <me@example.org>` and `mailto:me@example.org` are accepted as well. */
@@ -42,7 +42,7 @@ export const httpUrlSchema = z
 
 const commonReceiverKeys = {
   severity: z.enum(notificationSeverities).default('info'),
-  about: z.array(z.enum(notificationKinds)).default([]),
+  about: z.array(z.enum(notificationTopics)).default([]),
 };
 export const caFileSchema = absolutePathSchema.optional();
 
@@ -125,12 +125,17 @@ export const receiverSchema = z.discriminatedUnion(
 export type ReceiverConfig = z.infer<typeof receiverSchema>;
 
 /**
- * By default, root gets a mail about every problem, a day before a timer run, and before each reboot. Proxmox VE forwards
+ * By default, root gets a mail a day before a timer run, about every problem, and at the end of a run. Only the reboot of the node that
+ * runs proxroll is announced, because on a single node that mail is the only explanation if the node never returns. Proxmox VE forwards
  * root's mail to its own notification targets.
  */
 export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
-  root: { kind: 'mail', severity: 'warning', about: ['paused', 'failed', 'blocked', 'finished', 'not-back'], to: ['root'] },
-  'root-reboots': { kind: 'mail', severity: 'info', about: ['planned', 'reboot'], to: ['root'] },
+  root: {
+    kind: 'mail',
+    severity: 'info',
+    about: ['planned', 'own-reboot', 'paused', 'failed', 'blocked', 'result', 'not-back'],
+    to: ['root'],
+  },
 };
 export type SecretSource = z.infer<typeof secretSourceSchema>;
 

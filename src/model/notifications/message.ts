@@ -20,12 +20,23 @@ export const notificationKinds = [
 ] as const;
 export type NotificationKind = (typeof notificationKinds)[number];
 
+/**
+ * Receivers can subscribe to these topics as well as to kinds. `own-reboot` is the reboot of the node that runs proxroll, and `result` is
+ * the end of any run that had something to do or to report.
+ */
+export const notificationTopics = [...notificationKinds, 'own-reboot', 'result'] as const;
+export type NotificationTopic = (typeof notificationTopics)[number];
+
 export const notificationSeverities = ['info', 'warning', 'error'] as const;
 export type NotificationSeverity = (typeof notificationSeverities)[number];
 
 export interface NotificationMessage {
   readonly kind: NotificationKind;
   readonly severity: NotificationSeverity;
+  /** Set on a `reboot` notification if the node that reboots is the one that runs proxroll. */
+  readonly isOwnReboot?: true;
+  /** Set if the notification is about a run whose plan was empty. */
+  readonly hadEmptyPlan?: true;
   /** The cluster name, or an empty string if it is unknown. A standalone node uses its own name. */
   readonly cluster: string;
   readonly host: string;

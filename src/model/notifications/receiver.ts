@@ -1,5 +1,5 @@
 /** Types for notification receivers. They contain secrets, so a receiver must never be printed as a whole. */
-import { isSeverityAtLeast, type NotificationMessage, type NotificationKind, type NotificationSeverity } from './message.ts';
+import { isSeverityAtLeast, type NotificationMessage, type NotificationTopic, type NotificationSeverity } from './message.ts';
 
 export type NotificationReceiver = MailReceiver | DiscordReceiver | NtfyReceiver | GotifyReceiver | WebhookReceiver;
 
@@ -7,8 +7,8 @@ interface ReceiverBase {
   readonly name: string;
   /** Notifications with a lower severity are not sent. */
   readonly severity: NotificationSeverity;
-  /** The kinds of notification to send. An empty list means all kinds. */
-  readonly about: readonly NotificationKind[];
+  /** The topics to send. An empty list means all of them. */
+  readonly about: readonly NotificationTopic[];
 }
 
 export interface MailReceiver extends ReceiverBase {
@@ -61,14 +61,25 @@ export interface WebhookReceiver extends ReceiverBase {
   readonly trusts?: string;
 }
 
+type RoutedMessage = Pick<NotificationMessage, 'kind' | 'severity' | 'isOwnReboot' | 'hadEmptyPlan'>;
+
 export function receiverAcceptsMessage(
   { severity, about }: Pick<NotificationReceiver, 'severity' | 'about'>,
-  message: Pick<NotificationMessage, 'kind' | 'severity'>,
+  message: RoutedMessage,
 ): boolean {
   if (message.kind === 'test') return true;
+  return (
+    isSeverityAtLeast(message.severity, severity) && (about.length === 0 || listTopics(message).some((topic) => about.includes(topic)))
+  );
+}
+
+function listTopics({ kind, severity, isOwnReboot, hadEmptyPlan }: RoutedMessage): readonly NotificationTopic[] {
+  if (isOwnReboot === true) return [kind, 'own-reboot'];
+  if (kind === 'abandoned') return [kind, 'result'];
+  if (kind !== 'finished') return [kind];
   // A finished run with a failed machine also counts as `failed`.
-  const kinds = message.kind === 'finished' && message.severity === 'error' ? (['finished', 'failed'] as const) : [message.kind];
-  return isSeverityAtLeast(message.severity, severity) && (about.length === 0 || kinds.some((kind) => about.includes(kind)));
+  if (severity === 'error') return [kind, 'result', 'failed'];
+  return hadEmptyPlan === true && severity === 'info' ? [kind] : [kind, 'result'];
 }
 
 /**
