@@ -8,6 +8,7 @@ import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../mod
 import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { getStepKindWithoutStage, listPlannedCephRestarts, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
+import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
 import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
@@ -187,8 +188,12 @@ function formatCaller({ by }: { readonly by?: string }): string {
 export function formatStepProgress(state: RunState): string {
   const steps = [...state.steps.values()];
   const inFlight = steps.filter((step) => step.status === 'in-flight').length;
+  // The rows include the steps of machines whose turn has not begun, so the totals are those that `proxroll status` shows.
+  const rows = buildMachineStatusRows(state);
+  const done = rows.reduce((sum, row) => sum + row.stepsDone, 0);
+  const total = rows.reduce((sum, row) => sum + row.steps.length, 0);
   return [
-    `${steps.filter((step) => step.status === 'done').length} of ${pluralize(steps.length, 'step')} done`,
+    state.plan === undefined ? 'no plan yet' : `${done} of ${pluralize(total, 'step')} done`,
     ...(inFlight === 0 ? [] : [`${inFlight} under way`]),
     ...(state.loans.length === 0 ? [] : [`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`]),
   ].join(', ');

@@ -4,7 +4,7 @@ import type { RunEvent } from '../model/run/event.ts';
 
 type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'step.done' }>;
 
-/** Formats an event as a line such as `pve2: moving its guests back`. */
+/** Formats an event as a line such as `pve2: bringing its guests back`. */
 export function describeStepEvent(event: StepEvent): string {
   const { machine, activity, needsReason } = describeStep(event.step);
   if (event.type === 'step.started') return `${machine}: ${activity}${needsReason ? formatDetailInParentheses(event.why) : ''}`;

@@ -34,7 +34,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       { type: 'run.resumed', node: 'pve1', bootId: 'b', version: '0.1.0' },
       'info',
-      'run resumed: 3 of 7 steps done, 1 under way, temporary: pve2 maintenance, vm 101 (db) away from pve2',
+      'run resumed: 3 of 14 steps done, 1 under way, temporary: pve2 maintenance, vm 101 (db) away from pve2',
     ],
   ],
   'steps.planned': [

@@ -9,7 +9,7 @@ const state = toRunState(untilReboot);
 const cases: readonly (readonly [event: RunEvent, ordinary: string, debug: string])[] = [
   [
     { type: 'step.started', step: 'pve/pve2/return', why: 'it is back', remembered: {} },
-    'pve2: moving its guests back',
+    'pve2: bringing its guests back',
     'pve/pve2/return: started (it is back)',
   ],
   [

@@ -265,7 +265,7 @@ test('does not show a node as waiting after the run was abandoned', () => {
 test('shows the reason and the next step for a paused run', () => {
   assert.match(
     formatRunStatus(toRunState(untilPaused), at(1600), plain),
-    /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\]\n {2}step {3}pve2: waiting for it to rejoin the cluster\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
+    /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\]\n {2}step {3}pve2: waiting until it is healthy again\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
   );
 });
 

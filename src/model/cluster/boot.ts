@@ -28,6 +28,11 @@ export interface BlockDevice {
   readonly holdsRoot: boolean;
 }
 
+/** Describes why /run/reboot-required exists. If no package is recorded as the cause, `packages` holds only the placeholder `(unnamed)`. */
+export function describeRebootFlag(packages: readonly string[]): string {
+  return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
+}
+
 /** Extracts kernel releases from header package names, such as `6.14.8-2-pve` from `proxmox-headers-6.14.8-2-pve`. */
 export function listKernelsWithHeaders(packages: readonly string[]): readonly string[] {
   return packages.flatMap((name) => /^(?:proxmox|pve|linux)-headers-(\d+\.\d+\.\d[^:]*)/.exec(name)?.[1] ?? []);

@@ -7,7 +7,8 @@ import { createHash } from 'node:crypto';
 import { formatCephDaemon } from '../cluster/ceph.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
-import { formatBytes } from '../text/format.ts';
+import { formatBytes, pluralize } from '../text/format.ts';
+import { formatTruncatedList } from '../text/truncated-list.ts';
 import type { MachinePlan, NodePlan, Plan } from './plan.ts';
 import {
   fastRebootLabels,
@@ -180,6 +181,33 @@ function listMissingFacts(facts: readonly PlanFact[], others: readonly PlanFact[
 
 const maxDifferencesShown = 5;
 
+function formatDifference({ about, change, what }: PlanDifference): string {
+  return `${change}: ${about}: ${what}`;
+}
+
+/** Shortens a long list of differences: added and dropped machines are only named, and changed packages are only counted. */
+function summarizeDifferences(before: Plan, after: Plan): readonly string[] {
+  const listMachines = ({ tracks, machines = [] }: Plan) => [...tracks, ...machines].map(({ node }) => node);
+  const [oldMachines, newMachines] = [new Set(listMachines(before)), new Set(listMachines(after))];
+  const added = [...newMachines].filter((name) => !oldMachines.has(name));
+  const dropped = [...oldMachines].filter((name) => !newMachines.has(name));
+  const named = new Set([...added, ...dropped, ...(added.length + dropped.length > 0 ? ['order'] : [])]);
+  const listRest = (plan: Plan, isInstall: boolean) =>
+    listPlanFacts(plan).filter(({ about, data }) => !named.has(about) && (data[0] === 'install') === isInstall);
+  const listInstalls = (plan: Plan) => new Map(listRest(plan, true).map((fact) => [getFactKey(fact), String(fact.data[1])]));
+  const [oldInstalls, newInstalls] = [listInstalls(before), listInstalls(after)];
+  const packages = new Set(
+    [...oldInstalls, ...newInstalls].filter(([key]) => oldInstalls.has(key) !== newInstalls.has(key)).map(([, name]) => name),
+  );
+  const [oldFacts, newFacts] = [listRest(before, false), listRest(after, false)];
+  return [
+    ...(added.length === 0 ? [] : [`now also patches ${formatTruncatedList(added)}`]),
+    ...(dropped.length === 0 ? [] : [`no longer patches ${formatTruncatedList(dropped)}`]),
+    ...(packages.size === 0 ? [] : [`different updates for ${pluralize(packages.size, 'package')}: ${formatTruncatedList([...packages])}`]),
+    ...[...listMissingFacts(newFacts, oldFacts, 'new'), ...listMissingFacts(oldFacts, newFacts, 'gone')].map(formatDifference),
+  ];
+}
+
 /**
  * Describes in one line how a plan differs from the plan with the given digest.
  *
@@ -187,7 +215,8 @@ const maxDifferencesShown = 5;
  */
 export function describePlanDifferences(digest: string, before: Plan | undefined, plan: Plan): string {
   if (before === undefined) return `plan ${digest} was not found on this node; the current plan is ${computePlanDigest(plan)}`;
-  const differences = diffPlans(before, plan).map(({ about, change, what }) => `${change}: ${about}: ${what}`);
+  const all = diffPlans(before, plan);
+  const differences = all.length > maxDifferencesShown ? summarizeDifferences(before, plan) : all.map(formatDifference);
   const omitted = differences.length - maxDifferencesShown;
   return [...differences.slice(0, maxDifferencesShown), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ');
 }

@@ -130,7 +130,10 @@ function estimateRemainingTime(
   for (const step of row.steps) {
     const stepState = state.steps.get(step.id);
     if (stepState?.status === 'done') continue;
-    const typical = estimateStep(state, step, stats);
+    // A guest or machine takes a small part of a run, so guessing one of its steps is better than withholding the end time.
+    const typical =
+      estimateStep(state, step, stats) ??
+      (isMachineStep(step) && step.usuallyS !== undefined ? defaultDurationPercentiles(step.usuallyS) : undefined);
     if (typical === undefined) return undefined;
     const elapsedMs = stepState?.status === 'in-flight' ? getDurationExcludingPausesMs(stepState.startedAtMs, nowMs, state.pauses) : 0;
     if (elapsedMs > Math.max(2 * typical.p50, typical.p95)) return undefined;

@@ -2,6 +2,7 @@
  * Derives the status of each machine from a run's state. `proxroll status`, the live view and the systemd status line all use these
  * rows.
  */
+import { evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { listGuestsLeavingBeforeUpgrade, type MachinePlan } from '../../model/plan/plan.ts';
@@ -160,11 +161,15 @@ function isTurnStep(state: RunState, step: Step): boolean {
   return state.waves.some(({ wave, steps }) => /^(before|after|turn|undo):/.test(wave) && steps.some((other) => other.id === step.id));
 }
 
-/** Counts the guests that have to leave the node and those that have left during its drain. Migrations back to the node are not counted. */
+/**
+ * Counts the guests that have to move to another node and those that have done so during the drain. Guests that are shut down or stay on
+ * the node, and migrations back to it, are not counted.
+ */
 function countEvacuatedGuests(state: RunState, node: string): { readonly guests: number; readonly guestsMoved: number } {
   const nodePlan = state.plan?.tracks.find((other) => other.node === node);
-  const planned = nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).length;
-  const moves = listEvacuationMoves(state, node);
+  const planned =
+    nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).filter(({ way }) => evacuationNeedsTargetNode(way)).length;
+  const moves = listEvacuationMoves(state, node).filter(({ how }) => how !== 'shutdown' && how !== 'start');
   const away = new Set(moves.filter((move) => move.end === 'arrived').map((move) => move.vmid));
   const all = Math.max(planned, new Set(moves.map((move) => move.vmid)).size);
   // The journal records no individual moves for guests that the HA manager migrates, so those guests count as moved once the drain is done.

@@ -125,7 +125,7 @@ export function formatCurrentRunActivity(state: RunState, nowMs: number): string
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
   if (doing.length > 0) return toSingleLine(doing.join('; '));
   const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
-  const where = inFlight.map(({ step }) => step.node).join(', ');
+  const where = [...new Set(inFlight.map(({ step }) => step.node))].join(', ');
   return toSingleLine(
     `${where}: waiting for ${describeActiveMoves(first, state, nowMs) ?? `${describeAwaitedEvent(first)} (${formatElapsedAsStopwatch(nowMs - since)})`}`,
   );

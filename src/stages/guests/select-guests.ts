@@ -65,6 +65,8 @@ export function getGuestSkipReason(
   configKey: string,
 ): SkipReason | undefined {
   const { vmid, tags } = guest;
+  // The name comes with the guest's status, so it is missing rather than different if the node reports nothing about the guest.
+  if (guest.name === '' && !guest.status.known) return getNotRunningSkipReason(guest);
   if (guest.name !== name)
     return {
       why: `${configKey} expects the name ${name}, so the VMID may now belong to a different guest`,

@@ -249,3 +249,13 @@ test('reports that the earlier plan is no longer stored', () => {
     'plan 0123456789ab was not found on this node; the current plan is e1ff2239af0f',
   );
 });
+
+test('summarizes many differences by machine and package', () => {
+  const changes = ['a', 'b', 'c'].map((name) => ({ name, from: '1', to: '2', origin: 'Debian' }));
+  const set = buildPackageSet({ changes, removals: ['old'] });
+  const after = buildTestPlan({ tracks: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve3', set })] });
+  assert.equal(
+    describePlanDifferences('6997dc66aed2', buildTestPlan(), after),
+    'now also patches pve3; different updates for 4 packages: nano, a, b, c; new: pve2: removes old',
+  );
+});

@@ -123,7 +123,7 @@ export function planStepsAfterUpgrade(
     id: buildNodeStepId(name, 'rejoin'),
     kind: 'rejoin',
     node: name,
-    why: 'waiting until it is fully back in the cluster',
+    why: cluster.membership.kind === 'lone' ? 'waiting until it is fully up' : 'waiting until it is fully back in the cluster',
     before,
   });
   if (steps.some((step) => step.kind === 'try-kernel'))
@@ -133,7 +133,12 @@ export function planStepsAfterUpgrade(
   if (reboots || emptied !== 'no') {
     if (isHaInUse(cluster))
       steps.push({ id: buildNodeStepId(name, 'maintenance-off'), kind: 'maintenance-off', node: name, why: 'undoing a temporary change' });
-    steps.push({ id: buildNodeStepId(name, 'return'), kind: 'return', node: name, why: 'its guests are moved back' });
+    steps.push({
+      id: buildNodeStepId(name, 'return'),
+      kind: 'return',
+      node: name,
+      why: cluster.membership.kind === 'lone' ? 'its guests are started again' : 'its guests are moved back',
+    });
   }
   return [...steps, ...planCleanUp(name, before, cluster, config)];
 }

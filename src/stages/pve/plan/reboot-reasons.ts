@@ -1,4 +1,5 @@
 /** Lists the reasons why a node must reboot, either predicted from its pending packages or derived from its current state. */
+import { describeRebootFlag } from '../../../model/cluster/boot.ts';
 import { isUpdateActiveWithoutReboot, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
@@ -50,11 +51,6 @@ function listKernelRebootReasons({ kernel }: HostFacts): readonly string[] {
   if (!kernel.known || kernel.value.expected === kernel.value.running) return [];
   const { expected, running, pinned } = kernel.value;
   return [`kernel ${expected} ${pinned ? 'is pinned' : 'is installed'}, ${running} is running`];
-}
-
-/** Describes why /run/reboot-required exists. If no package is recorded as the cause, `packages` holds only the placeholder `(unnamed)`. */
-function describeRebootFlag(packages: readonly string[]): string {
-  return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
 }
 
 /**

@@ -9,7 +9,7 @@ import { getGuestPolicy, evacuationNeedsTargetNode, chooseEvacuationMethod } fro
 import { formatBytes, gib } from '../../../model/text/format.ts';
 import type { PlacementProblem } from '../placement/solver/problem.ts';
 import { solvePlacement } from '../placement/solver/solve.ts';
-import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
+import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 
 export interface SkippedNodeOrGuestExplanation {
@@ -95,7 +95,9 @@ function explainWhyGuestStays(
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (!evacuationNeedsTargetNode(method))
-    return [{ subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, lift: `guests.by_vmid.${guest.vmid}: migrate` }];
+    return [
+      { subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, lift: suggestMigrationPolicy(guest, cluster, config) },
+    ];
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
   return cluster.nodes
     .filter((node) => node.name !== guest.node)
@@ -105,6 +107,12 @@ function explainWhyGuestStays(
         ? []
         : [{ subject: title, why: `cannot move to ${node.name}: ${targetObstacles.join('; ')}`, lift: '' }];
     });
+}
+
+/** Suggests only a policy under which the guest can really move, because any other would block the run. */
+function suggestMigrationPolicy(guest: GuestFacts, cluster: ClusterState, config: Config): string {
+  const [policy] = listFeasibleGuestPolicies(['migrate', 'migrate-with-disks', 'restart'], [guest], cluster, config);
+  return policy === undefined ? '' : `guests.by_vmid.${guest.vmid}: ${policy}`;
 }
 
 function explainFinding(finding: Finding, { plan, snapshot: cluster }: PlanWithFindings, config: Config): SkippedNodeOrGuestExplanation {

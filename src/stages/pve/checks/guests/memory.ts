@@ -2,12 +2,13 @@
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../clients/ha-scheduler.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
-import { findMigrationObstacles, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
+import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
 import { planNodeEvacuation } from '../../plan/guest-moves.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';
 import { getGuestPlacementForDrain } from './placement.ts';
 import {
+  buildReadFailureFinding,
   getSeverityOfDrainProblem,
   type PreflightContext,
   type PreflightCheck,
@@ -48,6 +49,14 @@ function describeFailedPlan(
   { kind, node, missingBytes, guests, sentTo }: FailedMovePlan,
   context: PreflightContext,
 ): FindingWithoutCheckName {
+  const capacity = sentTo === undefined ? undefined : getMemoryCapacity(sentTo, context.cluster, context.config);
+  if (sentTo !== undefined && capacity?.known === false)
+    return buildReadFailureFinding(
+      sentTo,
+      `cannot tell whether ${sentTo} has enough memory for ${guests[0] ?? ''}`,
+      capacity.why,
+      context.willEvacuate(node) ? 'unknown' : 'warning',
+    );
   const targetObstacles = sentTo === undefined ? [] : listHaTargetObstacles(guests[0], sentTo, context);
   if (sentTo !== undefined && targetObstacles.length > 0)
     return {

@@ -147,7 +147,10 @@ function checkProxmoxRepository({ node }: ReachableNode, rows: readonly Reposito
     severity: 'warning',
     subject: node,
     what: `${node} has no Proxmox VE repository`,
-    seen: rows.length === 0 ? 'no repository is configured' : `it has ${formatList([...new Set(rows.map((row) => row.component))])}`,
+    seen:
+      rows.length === 0
+        ? 'no repository is configured'
+        : `it only has ${formatList([...new Set(rows.map(({ component, uri }) => (component === '' ? uri : component)))])}`,
     next: `add the pve-no-subscription or the pve-enterprise repository on ${node}, or it will get no Proxmox VE updates`,
   };
 }
