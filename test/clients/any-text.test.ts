@@ -54,6 +54,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   ...same('describeHttpResponse classifyNotificationResponse', (text) => [http(text), [text]]),
   ...same('getFlagFromDefaultsFile getPropertyStringUnnamedValue getPropertyStringValue getLogSinceLastStart', (text) => [text, 'size']),
   ...same('findBootWarnings findFailedAptHook', (text) => [text]),
+  ...same('calendarStartsQuery parseScheduleDropIn', (text) => [text]),
   grubEnvVariableQuery: () => ['saved_entry'],
   parseGrubCommandLine: (text) => [text, '6.17.4-2-pve', source],
   parseGuestNameAndTags: (text) => [text],

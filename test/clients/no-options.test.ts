@@ -32,6 +32,7 @@ import { scheduleReplicationNow } from '../../src/stages/pve/clients/replication
 import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
+import { calendarStartsQuery } from '../../src/clients/linux/timer-schedule.ts';
 import * as systemd from '../../src/clients/linux/systemd.ts';
 import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
 import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
@@ -59,6 +60,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   removalSimulationQuery: [(word) => aptSimulation.removalSimulationQuery(['bash', word])],
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
   packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
+  calendarStartsQuery: [calendarStartsQuery],
   withAptStatusOutput: [],
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
@@ -153,6 +155,7 @@ const wordless = new Set([
     // A Ceph daemon's id follows a fixed prefix in its unit name.
     'cephUnitStatesQuery',
     'controlCephUnits',
+    'controlTimer',
     'writeClusterLockHolderFile',
     'writeHoldFile',
     'removeHoldFile',
