@@ -126,14 +126,14 @@
 # (a value in one of several formats)
 #web_address: auto
 
-# What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only versions from a
-# security repository, as unattended-upgrades selects them, with their dependencies and the packages in
-# `upgrade_also`. `none`: nothing, to reboot only.
+# What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from
+# a security repository or whose changelog names a CVE, with their dependencies and the packages in
+# `upgrade_also`. Plans and reports say what was skipped. `none`: nothing, to reboot only.
 # (one of full, security, none)
 #upgrade: full
 
 # Packages that `upgrade: security` installs from any repository, such as `pve-*`: Proxmox has no separate
-# security repository.
+# security repository, and apart from the kernel its changelogs rarely name CVEs.
 # (list of texts)
 #upgrade_also: []
 

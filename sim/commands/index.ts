@@ -6,6 +6,7 @@ import { hangForever } from '../runtime/store.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import { simulateAptGet } from './packages/apt-get.ts';
 import { simulateApk } from './packages/apk.ts';
+import { simulateAptCache } from './packages/apt-cache.ts';
 import { simulateAptConfig } from './packages/apt-config.ts';
 import { simulateAptMark } from './packages/apt-mark.ts';
 import { simulateAwk } from './files/awk.ts';
@@ -78,6 +79,7 @@ import { simulateZpool } from './storage/zpool.ts';
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
   'apt-get': simulateAptGet,
+  'apt-cache': simulateAptCache,
   'apt-config': simulateAptConfig,
   'apt-mark': simulateAptMark,
   awk: simulateAwk,

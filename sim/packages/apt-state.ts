@@ -10,6 +10,8 @@ export interface SimPendingPackage {
   readonly bytes: number;
   /** The kernel release that this package installs, as `uname -r` will print it. */
   readonly kernel: string | undefined;
+  readonly source: string;
+  readonly changelog: NonNullable<PackageSpec['changelog']>;
 }
 
 export class SimAptState {
@@ -95,6 +97,9 @@ export class SimAptState {
   }
 }
 
+/** A plan records only that a changelog names CVEs. A rehearsal uses this id, so that `upgrade: security` selects the same packages. */
+export const placeholderCveIds: readonly string[] = ['CVE-0000-0000'];
+
 /** Returns the spec of a kernel package, named as Proxmox names it. */
 export function buildKernelPackageSpec(kernel: string): PackageSpec {
   return { name: `proxmox-kernel-${kernel}-signed`, to: kernel.replace(/-pve$/, ''), bytes: 110_000_000 };
@@ -113,6 +118,8 @@ export function toSimPendingPackage(spec: PackageSpec, installed: ReadonlyMap<st
     to: spec.to,
     origin: spec.origin ?? 'Proxmox:stable',
     bytes: spec.bytes ?? 1_500_000,
+    source: spec.source ?? /^proxmox-kernel-\d+\.\d+/.exec(name)?.[0] ?? name.replace(/:.*/, ''),
+    changelog: spec.changelog ?? [],
     kernel: /^(?:proxmox|pve)-kernel-(\d.*-pve)(?:-signed)?$/.exec(name)?.[1],
   };
 }

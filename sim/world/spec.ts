@@ -154,6 +154,10 @@ export interface PackageSpec {
   readonly to: string;
   readonly origin?: string;
   readonly bytes?: number;
+  /** The source package. By default it has the package's name, or the name of the series for a kernel. */
+  readonly source?: string;
+  /** The CVE ids that the new changelog entry names, or what is wrong with the changelog. By default the entry names none. */
+  readonly changelog?: readonly string[] | 'unreachable' | 'missing' | 'malformed' | 'huge';
 }
 
 export interface RepositorySpec {

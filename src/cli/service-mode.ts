@@ -3,7 +3,7 @@ import { pluralize } from '../model/text/format.ts';
 import type { OperatorTrigger } from '../gates/admission.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
-import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import { formatScheduledRunWaitMessage } from '../report/status/last-start.ts';
 import { formatSystemdStatusLine, formatRunStatus } from '../report/status/status.ts';
 import { addJournaldPriority, formatRunLogLines, type RunLogLevel, formatFindingLogLines } from '../logging/run-log.ts';
@@ -76,7 +76,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'leaving':
       return { level: 'info', text: `${outcome.state.node} is rebooting; the run continues when it is back` };
     case 'nothing-to-do':
-      return { level: 'info', text: `nothing to do: ${formatSkippedMachines(outcome.plan)}` };
+      return { level: 'info', text: `${describeEmptyPlan(outcome.plan)}: ${formatSkippedMachines(outcome.plan)}` };
     case 'blocked':
       return {
         level: 'err',

@@ -7,7 +7,7 @@ import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/gues
 import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
 import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { getStepKindWithoutStage, listPlannedCephRestarts, type Step } from '../model/plan/step.ts';
-import type { Plan } from '../model/plan/plan.ts';
+import { describeEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
@@ -26,6 +26,7 @@ import { formatFindingTitle, sortFindingsBySeverity } from '../report/plan/findi
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
 import { describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
+import { summarizeCveResults } from '../model/cves/run-results.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -141,7 +142,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
             : 'nothing was patched'
           : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
       const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
-      const results = [patched, ...formatGuestDowntimes(state)].join('; ');
+      const results = [patched, ...summarizeCveResults(event.cves), ...formatGuestDowntimes(state)].join('; ');
       const text = `run finished: ${results}${formatRemainingMachineWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
       // logged.
@@ -257,7 +258,7 @@ function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (k
 
 function formatPlanOrder(plan: Plan): string {
   const order = [...plan.tracks, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
-  return `${order.length === 0 ? 'nothing to do' : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
+  return `${order.length === 0 ? describeEmptyPlan(plan) : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
 }
 
 function info(text: string): RunLogLine {

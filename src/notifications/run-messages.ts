@@ -32,6 +32,7 @@ import { wasMachineSkippedOrFailed } from '../report/status/machine-rows.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootNotification } from './reboot-message.ts';
 import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
+import { summarizeCveResults } from '../model/cves/run-results.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
@@ -78,6 +79,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
         text: [
           `It took ${formatDurationExcludingPauses(state.beganAtMs, at, state.pauses)}`,
+          ...summarizeCveResults(event.cves),
           ...formatGuestDowntimes(state).map((text) => capitalizeSentence(text)),
         ]
           .map((text) => `${text}.`)

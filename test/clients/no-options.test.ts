@@ -8,6 +8,7 @@ import type { HostShell } from '../../src/clients/core/command.ts';
 import { failOverCephDaemon } from '../../src/stages/pve/clients/ceph/daemons.ts';
 import { daemonOkToStopQuery } from '../../src/stages/pve/clients/ceph/ok-to-stop.ts';
 import * as ceph from '../../src/stages/pve/clients/ceph/osd-map.ts';
+import { availablePackagesQuery } from '../../src/clients/apt/source-packages.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
 import { autostartContainersQuery } from '../../src/stages/os-patching/clients/autostart.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
@@ -80,7 +81,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   cephJsonCommand: [],
   cephChangeCommand: [],
   autostartContainersQuery: [(word) => autostartContainersQuery('docker', [word])],
-  changelogQuery: [(word) => changelogQuery(word, '1', undefined)],
+  changelogQuery: [(word) => changelogQuery({ change: { name: word, to: '1' }, sinceVersion: undefined })],
+  availablePackagesQuery: [(word) => availablePackagesQuery([word])],
   // This only searches a file's content for the kernel's name.
   readKernelCommandLine: [],
   buildKexecLoadCommand: [(word) => quickBoot.buildKexecLoadCommand(word, 'root=x', '0')],

@@ -17,7 +17,6 @@ import type { SimProcess } from '../../hosts/process.ts';
 export function simulateAptGet(process: SimProcess): number | Promise<number> {
   const { argv } = process;
   if (argv.includes('update')) return runUpdate(process);
-  if (argv.includes('changelog')) return runChangelog(process);
   if (argv.includes('autoclean')) return runAutoclean(process);
   if (argv.includes('autoremove') || argv.includes('remove')) return runRemove(process);
   if (argv.includes('indextargets')) return printIndexTargets(process);
@@ -104,7 +103,7 @@ function listRequestedPackages({ node, argv }: SimProcess): readonly SimPendingP
   if (wanted.length > 0) return wanted.map((packageSpec) => toSimPendingPackage(packageSpec, new Map()));
   return [...again, ...all].filter(
     ({ name, to, from }) =>
-      args.includes(`${name}=${to}`) || (from === undefined && args.some((arg) => arg.startsWith('proxmox-default-kernel='))),
+      args.includes(`${name}=${to}`) || (from === undefined && args.some((arg) => /^proxmox-(default-kernel|kernel-\d+\.\d+)=/.test(arg))),
   );
 }
 
@@ -117,12 +116,6 @@ function runSimulation(process: SimProcess): number {
     process.out(`Inst ${pending.name} ${pending.from === undefined ? '' : `[${pending.from}] `}(${formatCandidate(pending)})`);
   for (const pending of packages) process.out(`Conf ${pending.name} (${formatCandidate(pending)})`);
   return 0;
-}
-
-/** Fails as apt does when no changelog is available (seen with apt 2.6). */
-function runChangelog(process: SimProcess): number {
-  const wanted = process.argv.at(-1) ?? '';
-  return process.fail(100, `E: Failed to fetch changelog:/${wanted}  Changelog unavailable for ${wanted}`);
 }
 
 /** Deletes the cached archives that are no longer offered, and keeps those of pending packages. */

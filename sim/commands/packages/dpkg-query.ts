@@ -25,7 +25,7 @@ export function simulateDpkgQuery(process: SimProcess): number {
 const kernelPackagePattern = /^(linux-image-(?!(amd64|arm64|generic|virtual|cloud|rpi)\b)|(proxmox|pve)-kernel-\d)/;
 
 /**
- * Handles `--search PATTERN…` for kernels, service units and programs that are named after their package. Each pattern without
+ * Handles `--search PATTERN…` for kernels, service units, libraries and programs that are named after their package. Each pattern without
  * a match prints an error and sets exit code 1 (seen with dpkg 1.21).
  */
 function runSearch(process: SimProcess): number {
@@ -33,7 +33,8 @@ function runSearch(process: SimProcess): number {
   const kernels = [...installed.keys()].filter((name) => kernelPackagePattern.test(name));
   const missing = process.argv.slice(2).filter((pattern) => {
     const [, file = ''] = /^(?:\*\/systemd\/system|\/usr\/bin)\/(.+)$/.exec(pattern) ?? [];
-    const owner = file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
+    const [, library] = /^\*\/(lib.+)\.so\*$/.exec(pattern) ?? [];
+    const owner = library ?? file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
     const found = pattern.startsWith('/boot/vmlinu')
       ? kernels.map((name) => `${name}: /boot/vmlinuz-${name.replace(/^(linux-image|(proxmox|pve)-kernel)-/, '')}`)
       : installed.has(owner)
@@ -53,6 +54,7 @@ const fields: Readonly<Record<string, FormatPart | undefined>> = {
   '${Package}': 1,
   '${binary:Package}': 1,
   '${Version}': 2,
+  '${source:Version}': 2,
 };
 
 function parseFormat(format: string): readonly FormatPart[] {

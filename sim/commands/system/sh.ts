@@ -1,6 +1,6 @@
 /**
  * Simulates `sh -c` for proxroll's own scripts: the reboot guard on a peer, container restarts, key file handling, waiting for
- * a unit and reading its log, apt with a progress file, and background jobs on systems without systemd.
+ * a unit and reading its log, apt with a progress file, changelogs, replaced libraries, and background jobs on systems without systemd.
  */
 import { aptStatusWrapperScript } from '../../../src/stages/debian/clients/apt-status.ts';
 import { cephBaseArgv } from '../../../src/stages/pve/clients/ceph/command.ts';
@@ -21,6 +21,9 @@ import { simulatedKeyScripts } from '../services/openssl.ts';
 import { simulatePct } from '../guests/pct.ts';
 import { simulateQm } from '../guests/qm.ts';
 import { simulateSystemctl } from './systemctl.ts';
+import { changelogScript } from '../../../src/clients/apt/changelog.ts';
+import { replacedMappedFilesScript } from '../../../src/clients/linux/processes.ts';
+import { printChangelog } from '../packages/changelog.ts';
 
 export async function simulateShellScript(process: SimProcess): Promise<number> {
   const [, flag, script, , awaited = '', run = '', ha, noout] = process.argv;
@@ -34,6 +37,8 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
     ]);
   if (flag === '-c' && script === snapshotRepairScripts['roll-back'])
     return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
+  if (flag === '-c' && script === changelogScript) return printChangelog(process);
+  if (flag === '-c' && script === replacedMappedFilesScript) return printReplacedLibraries(process);
   if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);
   // The simulated journalctl finds its options among the script's arguments, and its output is always below the limit of
   // `tail`.
@@ -56,6 +61,14 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (ha === 'ha') await simulateHaManagerCommand(inside('ha-manager', 'crm-command', 'node-maintenance', 'disable', awaited));
   if (noout === 'noout') simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', awaited));
   if (noout?.startsWith('osd.') === true) simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', ...noout.split(' ')));
+  return 0;
+}
+
+/** Every library that was upgraded since the last boot is still in use by some process. */
+function printReplacedLibraries(process: SimProcess): number {
+  const { apt, bootedAtMs, clockOffsetMs } = process.node;
+  for (const [name, atMs] of apt.installedAtMs)
+    if (name.startsWith('lib') && atMs > bootedAtMs + clockOffsetMs) process.out(`/usr/lib/${name}.so.1`);
   return 0;
 }
 

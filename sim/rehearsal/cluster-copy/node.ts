@@ -13,6 +13,7 @@ import { getMinArcBytes } from '../../hosts/memory.ts';
 import { defaultHostMemoryBytes } from '../../hosts/node.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
 import type { NodeSpec, PackageSpec, PveMajor } from '../../world/spec.ts';
+import { placeholderCveIds } from '../../packages/apt-state.ts';
 
 /** This is a typical size for a kernel package, because apt's simulation does not print sizes. */
 const kernelBytes = 110_000_000;
@@ -254,11 +255,12 @@ function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[
   const others = set.keptBack.filter((kept) => !held.includes(kept));
   if (others.length > 0) missing(`${name}: packages that apt keeps back without a hold (${others.join(', ')})`);
   return [
-    ...set.changes.map(({ name: change, from, to, origin }) => ({
+    ...set.changes.map(({ name: change, from, to, origin, namesCves }) => ({
       name: change,
       ...(from === undefined ? {} : { from }),
       to,
       origin,
+      ...(namesCves === true ? { changelog: placeholderCveIds } : {}),
       // Kernels are so much larger than other packages that they alone determine the download time.
       ...(/^(proxmox|pve)-kernel-\d.*-pve/.test(change) ? { bytes: kernelBytes } : {}),
     })),

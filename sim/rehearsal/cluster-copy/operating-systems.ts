@@ -12,6 +12,7 @@ import type { Config } from '../../../src/config/schema.ts';
 import { isSkippedAsUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
 import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
+import { placeholderCveIds } from '../../packages/apt-state.ts';
 
 /** Machines that the plan skips get no operating system, so they are unreachable in the copy too. */
 export function addOperatingSystemsToWorld(
@@ -48,11 +49,12 @@ function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind']
     ...(kind === 'linux' ? {} : { product: kind }),
     ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
     ...(servesFiles ? { services: ['smbd.service'] } : {}),
-    pending: (track?.set?.changes ?? []).map(({ name, from, to, origin }) => ({
+    pending: (track?.set?.changes ?? []).map(({ name, from, to, origin, namesCves }) => ({
       name,
       ...(from === undefined ? {} : { from }),
       to,
       origin,
+      ...(namesCves === true ? { changelog: placeholderCveIds } : {}),
     })),
     ...(isApt && stepKinds.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
   };

@@ -13,6 +13,8 @@ const packagesSchema = z.union([
       to: z.string(),
       origin: z.string().optional(),
       bytes: byteSizeSchema.optional(),
+      source: z.string().optional(),
+      changelog: z.union([z.array(z.string()), z.enum(['unreachable', 'missing', 'malformed', 'huge'])]).optional(),
     }),
   ),
 ]);

@@ -1,30 +1,93 @@
-/** Fetches package changelogs. Not every repository provides them. */
-import { compareVersions } from '../../model/packages/version.ts';
-import { readOnlyCommand } from '../core/command.ts';
-import { textQuery, type Query } from '../core/query.ts';
+/** Fetches the changelog of a pending package, either from its archive or from the repository's changelog server. */
+import { maxChangelogBytes, selectNewChangelogEntries } from '../../model/cves/changelog.ts';
+import type { PackageVersionChange } from '../../model/cves/source-updates.ts';
+import { stripArchitecture } from '../../model/packages/package-set.ts';
+import { unknownValue, type QueryResult } from '../../model/query-result.ts';
+import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { assertNotCliOption, readOnlyCommand } from '../core/command.ts';
+import { rawQuery, type Query } from '../core/query.ts';
 
-/** This timeout allows for apt downloading the changelog over the network. */
-const changelogTimeoutMs = 20_000;
+export const changelogScriptExitCodes = { noSpace: 90, notInArchive: 91 } as const;
 
 /**
- * Returns the changelog entries that are newer than the installed version, newest first. It does not take apt's lock. Source: `man apt-get`
- * (changelog), `man deb-changelog`.
- *
- * @param from The installed version. For a new package it is `undefined`, and only the newest entry is returned.
+ * Prints a changelog down to the header of the installed version. An archive that apt has not cached is downloaded into a temporary folder,
+ * which takes no lock, and nothing is unpacked to disk. Native packages call the file `changelog.gz`; in other packages that name belongs
+ * to the upstream changelog. Source: `man apt-get` (download, changelog), seen with apt 2.6.
  */
-export function changelogQuery(name: string, to: string, from: string | undefined): Query<string> {
-  const timeoutOptions = ['-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10', '-o', 'Acquire::https::Timeout=10'];
-  return textQuery(readOnlyCommand(changelogTimeoutMs, 'apt-get', '-qq', ...timeoutOptions, 'changelog', '--', `${name}=${to}`), (text) =>
-    getChangelogSince(text, from),
-  );
+export const changelogScript = `method=$1 package=$2 archive_prefix=$3 needed_kib=$4 installed_version=$5
+print_new_entries() {
+  head -c ${maxChangelogBytes} | awk -v last="($installed_version)" '{ print } /^[a-z0-9]/ && $2 == last { exit } END { exit NR == 0 }'
+}
+fetch() {
+  apt-get -qq -o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10 "$@" -- "$package"
+}
+set -- /var/cache/apt/archives/"$archive_prefix"*.deb
+if [ "$method" = server ] || [ ! -f "$1" ]; then
+  find /var/cache/apt -maxdepth 1 -name 'proxroll-changelog.*' -mmin +60 -exec rm -rf {} +
+  [ "$(df -Pk /var/cache/apt | awk 'NR == 2 { print $4 }')" -ge "$needed_kib" ] || exit ${changelogScriptExitCodes.noSpace}
+  folder=$(mktemp -d /var/cache/apt/proxroll-changelog.XXXXXX) || exit 1
+  trap 'rm -rf "$folder"' EXIT
+  trap 'exit 143' HUP INT PIPE TERM
+  chown _apt "$folder" 2>/dev/null
+  cd "$folder" || exit 1
+  if [ "$method" = server ]; then
+    (ulimit -f 65536 && fetch --download-only changelog) >/dev/null || exit 1
+    cat ./*.changelog | print_new_entries
+    exit
+  fi
+  fetch download >/dev/null || exit 1
+  set -- ./*.deb
+fi
+for name in changelog.Debian.gz changelog.gz; do
+  { dpkg-deb --fsys-tarfile "$1" | tar -xO --occurrence --wildcards --no-wildcards-match-slash "./usr/share/doc/*/$name" | gzip -dc; } 2>/dev/null |
+    print_new_entries && exit
+done
+exit ${changelogScriptExitCodes.notInArchive}`;
+
+/** Nothing is downloaded unless this much disk space remains free afterwards. */
+const reservedBytes = 256 * 1024 * 1024;
+
+export interface ChangelogRequest {
+  readonly change: PackageVersionChange;
+  /** The size of the package's archive. If it is missing, the changelog is requested from the repository's changelog server instead. */
+  readonly archiveBytes?: number;
+  /** The installed source version. Without it, only the newest entry is returned. */
+  readonly sinceVersion: string | undefined;
 }
 
-export function getChangelogSince(text: string, from: string | undefined): string {
-  const entries = text.split(/^(?=[a-z0-9][a-z0-9.+-]* \([^)\n]+\) )/m).filter((entry) => /^\S+ \(/.test(entry));
-  const newer = from === undefined ? entries.slice(0, 1) : entries.filter((entry) => compareVersions(parseEntryVersion(entry), from) > 0);
-  return newer.join('').trimEnd();
+export interface ChangelogResult {
+  /** The entries that are newer than the installed version. */
+  readonly entries: QueryResult<string>;
+  /** True if the changelog could not be fetched, so a later attempt may succeed. A defect in the changelog itself is permanent. */
+  readonly isTransient: boolean;
 }
 
-function parseEntryVersion(entry: string): string {
-  return /^\S+ \(([^)]+)\)/.exec(entry)?.[1] ?? '';
+export function changelogQuery({ change: { name, to }, archiveBytes, sinceVersion }: ChangelogRequest): Query<ChangelogResult> {
+  // In file names, apt encodes the colon after a version's epoch as `%3a`.
+  const archivePrefix = `${stripArchitecture(name)}_${to.replaceAll(':', '%3a')}_`;
+  const neededKib = Math.ceil(((archiveBytes ?? 0) + reservedBytes) / 1024);
+  const args = [archiveBytes === undefined ? 'server' : 'archive', `${assertNotCliOption(name)}=${to}`, archivePrefix, `${neededKib}`];
+  // The timeout allows for a download at 1 MB/s.
+  const timeoutMs = 30_000 + Math.ceil((archiveBytes ?? 0) / 1000);
+  const command = readOnlyCommand(timeoutMs, 'sh', '-c', changelogScript, 'changelog', ...args, sinceVersion ?? '');
+  const query = rawQuery(command, ({ exitCode, stdout, stderr }): ChangelogResult => {
+    if (exitCode === 0) return { entries: selectNewChangelogEntries(stdout, sinceVersion), isTransient: false };
+    if (exitCode === changelogScriptExitCodes.notInArchive)
+      return { entries: unknownValue('the package contains no readable changelog'), isTransient: false };
+    const why =
+      exitCode === changelogScriptExitCodes.noSpace ? 'too little free space in /var/cache/apt to download it' : extractAptError(stderr);
+    return { entries: unknownValue(why), isTransient: true };
+  });
+  // The parser compares the size of the output with the limit, so the output must reach it unchanged.
+  return { ...query, keepsLongLines: true };
+}
+
+/** Extracts apt's error message without the URL that it tried. */
+function extractAptError(stderr: string): string {
+  const lines = stderr.slice(0, 4000).trim().split('\n');
+  const line = lines.find((each) => each.startsWith('E: ')) ?? lines[0] ?? '';
+  const message =
+    /Changelog unavailable for \S+ \((.*)\)/.exec(line)?.[1] ?? line.replace(/^E: /, '').replace(/^Failed to fetch \S+\s+/, '');
+  return toSingleLine(redactLikelySecrets(message), 200) || 'the download failed';
 }

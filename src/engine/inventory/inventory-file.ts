@@ -34,7 +34,15 @@ const updateSchema = z.object({
   skippedByConfig: z.literal(true).exactOptional(),
 });
 
-const cveFixSchema = z.object({ package: text, version: text, cves: cveIds, state: z.enum(cveFixStates), sinceMs: timeMs });
+const cveFixSchema = z.object({
+  package: text,
+  version: text,
+  cves: cveIds,
+  state: z.enum(cveFixStates),
+  sinceMs: timeMs,
+  binaries: z.array(z.object({ name: text, version: text })).exactOptional(),
+  isKernel: z.literal(true).exactOptional(),
+});
 
 const rowSchema = z.object({
   kind: z.enum(['node', 'guest', 'machine']),

@@ -195,7 +195,7 @@ function reduceEvent(
       return {
         phase: 'finished',
         pauses: closeOpenPauses(state, at),
-        ...omitUndefined({ after: event.after, unhealthy: event.unhealthy }),
+        ...omitUndefined({ after: event.after, unhealthy: event.unhealthy, cves: event.cves }),
       };
     case 'run.abandoned':
       return { phase: 'abandoned', pauses: closeOpenPauses(state, at), ...omitUndefined({ refused: event.refused }) };

@@ -8,6 +8,7 @@ import type { TemporaryGuestChange, TemporaryChange } from '../../model/run/temp
 import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
+import type { MachineCveResult } from '../../model/cves/run-results.ts';
 
 /**
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
@@ -48,6 +49,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly after?: PostRunGuestCheck;
   /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];
+  /** The CVEs that the run has fixed, as observed at its end. */
+  readonly cves?: readonly MachineCveResult[];
   /** The reason why the run's plan was not allowed to start, if the run ended for that reason. */
   readonly refused?: string;
   /** The live progress of running steps. It does not come from the journal and is used only for display. */

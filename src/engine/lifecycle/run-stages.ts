@@ -10,7 +10,7 @@ import {
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import { isSkippedAsUpToDate, type SkippedMachine, type Plan } from '../../model/plan/plan.ts';
+import { listSkippedUpdatesOfPlannedMachines, isSkippedAsUpToDate, type SkippedMachine, type Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
@@ -21,6 +21,7 @@ import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
 import type { Runtime, MachinePatchStage } from '../runtime.ts';
 import { shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
+import { readRunCveResults } from '../cves/run-fixes.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -163,16 +164,19 @@ function wasPatched({ packages, rebooted, stage, failed, hasOutdatedCeph, restar
 
 export async function buildRunFinishedEvent(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
   const { after, unhealthy } = await checkFinalHealth(context);
+  const cves = await readRunCveResults(context, unhealthy);
   const { loans, nodesDone, plan } = context.state();
   return {
     patched: nodesDone.filter(wasPatched).map((done) => done.node),
     left: [
       ...loans.map(formatUnrevertedChange),
       ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
+      ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
     ],
     ...omitUndefined({ after }),
     ...(unhealthy.length === 0 ? {} : { unhealthy }),
+    ...(cves.length === 0 ? {} : { cves }),
   };
 }

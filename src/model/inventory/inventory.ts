@@ -83,12 +83,16 @@ export type CveFixState = (typeof cveFixStates)[number];
 
 /** The CVEs that one version of a package names, and how far that version has got on a machine. */
 export interface CveFix {
+  /** The source package, so that a fix counts once however many packages are built from it. */
   readonly package: string;
   readonly version: string;
   readonly cves: readonly string[];
   readonly state: CveFixState;
   /** When the fix was first seen in this state. */
   readonly sinceMs: number;
+  /** The packages that contain the fix, each with its own fixed version. */
+  readonly binaries?: readonly { readonly name: string; readonly version: string }[];
+  readonly isKernel?: true;
 }
 
 export interface DailySecurityCount {

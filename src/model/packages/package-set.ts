@@ -8,6 +8,8 @@ export interface PackageChange {
   readonly to: string;
   /** The source repositories as apt prints them, such as `Debian-Security:12/oldstable-security`. */
   readonly origin: string;
+  /** True if the package's new changelog entries name a CVE. It is missing if they name none or have not been read. */
+  readonly namesCves?: true;
 }
 
 /** Package names and their order are exactly as apt prints them. */
@@ -19,6 +21,15 @@ export interface PackageSet {
   readonly phased?: readonly string[];
   /** The specific packages requested from apt, as `name=version`. The list is missing if all packages are upgraded. */
   readonly chosen?: readonly string[];
+  /** The available updates that `upgrade: security` leaves out. It is missing if there are none. */
+  readonly skipped?: SkippedUpdates;
+}
+
+export interface SkippedUpdates {
+  readonly count: number;
+  readonly includesKernel: boolean;
+  /** How many of the skipped updates have a changelog that could not be read, with the name and the reason for one of them. */
+  readonly unread?: { readonly count: number; readonly name: string; readonly why: string };
 }
 
 export const emptyPackageSet: PackageSet = { changes: [], removals: [], keptBack: [] };
@@ -32,9 +43,9 @@ export function countSecurityUpdates(set: PackageSet): number {
   return set.changes.filter(isSecurityUpdate).length;
 }
 
-/** Recognises security updates by their repository, as unattended-upgrades does. */
-export function isSecurityUpdate({ origin }: Pick<PackageChange, 'origin'>): boolean {
-  return /Debian-Security|[-/]security/i.test(origin);
+/** Recognises security updates by their repository or by a CVE in their changelog. Proxmox has no separate security repository. */
+export function isSecurityUpdate({ origin, namesCves }: Pick<PackageChange, 'origin' | 'namesCves'>): boolean {
+  return namesCves === true || /Debian-Security|[-/]security/i.test(origin);
 }
 
 /** Returns a string that is identical for two sets with the same changes. */

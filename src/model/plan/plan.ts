@@ -2,6 +2,7 @@
 import type { PackageSet } from '../packages/package-set.ts';
 import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
+import { formatSkippedUpdates } from '../cves/security-selection.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -148,6 +149,8 @@ export interface SkipReason {
   readonly lift?: string;
   /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */
   readonly upToDate?: true;
+  /** True if the machine has updates, but `upgrade: security` selects none of them. */
+  readonly hasSkippedUpdates?: true;
 }
 
 export const nodeUpToDateReason = 'nothing pending, no reboot due';
@@ -163,4 +166,24 @@ const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot du
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
 export function isSkippedAsUpToDate({ why, upToDate }: SkipReason): boolean {
   return upToDate ?? legacyUpToDateReasons.includes(why);
+}
+
+/** Returns the reason for skipping a machine on which the run would install nothing. A machine with skipped updates is not up to date. */
+export function getNoUpgradeSkipReason({ skipped }: PackageSet): SkipReason {
+  if (skipped === undefined) return noUpdatesSkipReason;
+  const retry = skipped.unread === undefined ? '' : 'to read the changelogs again: proxroll updates --refresh; ';
+  const lift = `${retry}to install skipped updates, add them to upgrade_also or set upgrade: full`;
+  return { why: formatSkippedUpdates(skipped), lift, hasSkippedUpdates: true };
+}
+
+/** Lists the updates that `upgrade: security` leaves out on the machines that the plan does patch. */
+export function listSkippedUpdatesOfPlannedMachines(plan: Plan | undefined): readonly SkippedMachine[] {
+  return [...(plan?.tracks ?? []), ...(plan?.machines ?? [])].flatMap(({ node, set }) =>
+    set?.skipped === undefined ? [] : [{ subject: node, why: formatSkippedUpdates(set.skipped) }],
+  );
+}
+
+/** Describes a plan that changes nothing. */
+export function describeEmptyPlan({ left }: Pick<Plan, 'left'>): string {
+  return left.some(({ hasSkippedUpdates }) => hasSkippedUpdates) ? 'all pending updates are skipped' : 'nothing to do';
 }

@@ -10,6 +10,7 @@ import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason } from './pause.ts';
 import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
+import type { MachineCveResult } from '../cves/run-results.ts';
 
 export type RunEvent =
   | {
@@ -163,6 +164,7 @@ export type RunEvent =
       readonly left: readonly string[];
       readonly after?: PostRunGuestCheck;
       readonly unhealthy?: readonly HealthProblem[];
+      readonly cves?: readonly MachineCveResult[];
     }
   /**
    * The run ended early. If `refused` is set, the run was not cancelled by a user; its plan was rejected, and `refused` gives the reason.

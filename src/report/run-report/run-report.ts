@@ -8,7 +8,7 @@ import type { JournalEntry } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import { isSecurityUpdate, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
-import type { SkippedMachine, NodePlan } from '../../model/plan/plan.ts';
+import { listSkippedUpdatesOfPlannedMachines, type SkippedMachine, type NodePlan } from '../../model/plan/plan.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { getFastRebootMethod, type FastRebootMethod } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.ts';
@@ -28,6 +28,7 @@ import {
 } from '../status/results.ts';
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
 import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
+import type { MachineCveResult } from '../../model/cves/run-results.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -57,6 +58,10 @@ export interface RunReport {
   readonly nodes: readonly NodeReport[];
   /** The machines that the plan skipped, with the reasons. */
   readonly left: readonly SkippedMachine[];
+  /** The updates that `upgrade: security` left out on machines that were patched. */
+  readonly skippedUpdates?: readonly SkippedMachine[];
+  /** The CVEs that the installed updates name. It is missing if none are known. */
+  readonly cves?: readonly MachineCveResult[];
   /** The cluster-wide steps, which do not belong to the update of a single node. */
   readonly shared: readonly StepTimeSpan[];
   readonly pauses: readonly PauseTimeSpan[];
@@ -141,6 +146,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
   const turns = new Set(nodes.flatMap((node) => node.spans));
   const changes = listTemporaryChangeRecords(entries, state);
   const installed = nodes.filter((node) => node.packagesAre === 'installed').flatMap((node) => node.packages);
+  const skippedUpdates = listSkippedUpdatesOfPlannedMachines(state.plan);
   return {
     format: 1,
     run: state.run,
@@ -167,6 +173,8 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     },
     nodes,
     left: state.plan?.left ?? [],
+    ...(skippedUpdates.length === 0 ? {} : { skippedUpdates }),
+    ...omitUndefined({ cves: state.cves }),
     shared: spans.steps.filter((span) => !turns.has(span)),
     pauses: spans.pauses,
     orphaned: spans.orphaned,

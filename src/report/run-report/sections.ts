@@ -12,6 +12,7 @@ import { chooseNodeOrMachineLabel, formatUpToDateMachines, formatStepName } from
 import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
+import { formatCveIds, type MachineCveResult } from '../../model/cves/run-results.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
@@ -51,11 +52,12 @@ export interface UnfinishedPatchWorkItem {
 }
 
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
-export function listUnfinishedWorkInReport({ nodes, left }: RunReport): readonly UnfinishedPatchWorkItem[] {
+export function listUnfinishedWorkInReport({ nodes, left, skippedUpdates = [] }: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
     ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
       (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
     ),
+    ...skippedUpdates,
     ...left.filter((skipped) => !isSkippedAsUpToDate(skipped)),
   ];
 }
@@ -92,6 +94,7 @@ export function buildUrgentReportSections(report: RunReport): readonly ReportSec
 export function buildReportSections(report: RunReport): readonly ReportSection[] {
   return [
     buildNodesSection(report),
+    ...(report.cves === undefined ? [] : [buildCvesSection(report.cves)]),
     { id: 'packages', title: 'Packages', tables: groupByPackageSet(report.nodes).map(buildPackagesTable) },
     buildRebootsSection(report),
     buildGuestsSection(report),
@@ -149,6 +152,31 @@ export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'pla
     ...(toMove === 0 ? [] : [`${pluralize(toMove, 'guest')} to move`]),
     ...(guestsGoingDown === 0 ? [] : [`${toMove === 0 ? pluralize(guestsGoingDown, 'guest') : guestsGoingDown} to shut down`]),
   ].join(', ');
+}
+
+/** A kernel update can name thousands of CVEs. The JSON report lists all of them. */
+const maxCveIdsPerRow = 100;
+
+function buildCvesSection(results: readonly MachineCveResult[]): ReportSection {
+  const buildRow = (machine: string, state: StyledText, ids: readonly string[]): readonly (readonly ReportCell[])[] =>
+    ids.length === 0 ? [] : [[machine, [state], formatCveIds(ids, maxCveIdsPerRow)]];
+  const unread = results.filter(({ unreadPackages }) => unreadPackages > 0);
+  const unreadCounts = unread.map(({ machine, unreadPackages }) => `${pluralize(unreadPackages, 'package')} on ${machine}`);
+  return {
+    id: 'cves',
+    title: 'CVEs',
+    tables: [
+      {
+        caption: 'The CVEs that the installed updates name, by machine',
+        columns: [{ title: 'Machine' }, { title: 'State' }, { title: 'CVEs', kind: 'long' }],
+        rows: results.flatMap(({ machine, running, awaitingRestart }) => [
+          ...buildRow(machine, { text: 'waiting for a restart', as: 'warn' }, awaitingRestart),
+          ...buildRow(machine, { text: 'fixed', as: 'good' }, running),
+        ]),
+      },
+    ],
+    note: `These are the CVEs that the new changelog entries name.${unread.length === 0 ? '' : ` No changelog was read for ${unreadCounts.join(', ')}.`}`,
+  };
 }
 
 /** Tables with more rows than this are collapsed in the HTML report. */

@@ -3,7 +3,7 @@ import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { listSkippedUpdatesOfPlannedMachines, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
@@ -28,6 +28,7 @@ import {
 } from './results.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
+import { summarizeCveResults } from '../../model/cves/run-results.ts';
 
 /**
  * Formats the status for the terminal. The text ends with a newline.
@@ -97,11 +98,13 @@ function formatProgressLines(
   );
 }
 
-/** Lists the machines that needed no changes, the downtime of guests and any health problems. */
+/** Lists the machines that needed no changes, skipped updates, fixed CVEs, the downtime of guests and any health problems. */
 function formatClosingNotes(state: RunState, width: number): readonly string[] {
   const upToDate = state.plan === undefined ? '' : formatUpToDateMachines(state.plan);
   const texts = [
     ...(upToDate === '' ? [] : [upToDate]),
+    ...listSkippedUpdatesOfPlannedMachines(state.plan).map(({ subject, why }) => `${subject}: ${why}`),
+    ...summarizeCveResults(state.cves),
     ...(isRunOver(state) ? formatGuestDowntimes(state) : []),
     ...(state.unhealthy ?? []).map(formatHealthProblem),
   ];

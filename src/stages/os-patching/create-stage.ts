@@ -7,7 +7,7 @@ import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage, providesQuorumVote } from '../../gates/dependencies.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import { getNoUpgradeSkipReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
@@ -210,7 +210,7 @@ async function planStage(
       steps,
       specifics.steps,
     );
-    if (plan === undefined) return noUpdatesSkipReason;
+    if (plan === undefined) return getNoUpgradeSkipReason(inspection.pending);
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(
         { name: '', addresses: [address], isDnsServer: false },

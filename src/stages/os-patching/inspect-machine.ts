@@ -3,7 +3,7 @@
  * it.
  */
 import type { HostShell } from '../../clients/core/command.ts';
-import { partialUpgradeSimulationQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import { upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import {
   wasDpkgBusyDuringAudit,
   listPackagesInDpkgAudit,
@@ -50,7 +50,7 @@ import {
 } from '../../model/packages/package-set.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../model/cluster/node.ts';
-import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
@@ -69,6 +69,8 @@ import { isDnsServer } from './verification/service-probes.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
 import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
 import { suggestGuestAccessFix, noSystemdFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
+import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
+import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
 
 export type MachineInspection =
   /** The machine can be patched. The `restart` field lists the reasons why the machine already needs a restart. */
@@ -331,7 +333,7 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
   return {
     ...results,
     available: results.pending,
-    pending: await applyUpgradeScope(results.pending, host, { ports, config }),
+    pending: await selectAptUpgrades({ shell: ports.shell, host }, results.pending, config, ports),
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
   };
@@ -342,19 +344,11 @@ async function queryNonAptPackages(system: NonAptDistribution, host: Host, { por
   const wanted = mapQueryResult(pending, (set): PackageSet => {
     if (config.upgrade === 'full') return set;
     const chosen = selectSecurityUpdates(set, config.upgrade_also);
-    return { ...set, changes: set.changes.filter(({ name, to }) => chosen.includes(`${name}=${to}`)), chosen };
+    return recordSkippedUpdates(
+      { ...set, changes: set.changes.filter(({ name, to }) => chosen.includes(`${name}=${to}`)), chosen },
+      set,
+      [],
+    );
   });
   return { pending: wanted, changed, kernels, fileSystems, audit: knownValue(''), rebootRequiredBy: knownValue([]) };
-}
-
-/** Narrows the pending updates to those that the `upgrade` setting selects. */
-async function applyUpgradeScope(
-  pending: QueryResult<PackageSet>,
-  host: Host,
-  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
-): Promise<QueryResult<PackageSet>> {
-  if (config.upgrade === 'full' || !pending.known) return pending;
-  const chosen = selectSecurityUpdates(pending.value, config.upgrade_also);
-  if (chosen.length === 0) return knownValue({ ...emptyPackageSet, keptBack: pending.value.keptBack });
-  return (await runQueries({ shell: ports.shell, host }, { set: partialUpgradeSimulationQuery(chosen) })).set;
 }

@@ -11,6 +11,7 @@ import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.t
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
+import { formatSkippedUpdates } from '../../model/cves/security-selection.ts';
 
 /**
  * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
@@ -167,6 +168,7 @@ export function planMachinePatching(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
+    ...(pending.skipped === undefined ? [] : [formatSkippedUpdates(pending.skipped)]),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),
     ...(isUnattended

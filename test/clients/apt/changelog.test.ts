@@ -1,27 +1,83 @@
+/** Runs the changelog script with the real dpkg-deb, tar and gzip. Only apt-get and apt's cache folder are replaced. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { changelogQuery, getChangelogSince } from '../../../src/clients/apt/changelog.ts';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { changelogQuery } from '../../../src/clients/apt/changelog.ts';
 
 const entry = (version: string, text: string) =>
-  `pve-manager (${version}) trixie; urgency=medium\n\n  * ${text}\n\n -- Somebody <s@example.org>  Tue, 04 Nov 2025 10:00:00 +0100\n`;
-const log = [entry('9.1.2', 'newest'), entry('9.1.1', 'between (with an aside)'), entry('9.0.10', 'installed'), entry('9.0.9', 'old')].join(
-  '\n',
-);
+  `tool (${version}) trixie; urgency=medium\n\n  * ${text}\n\n -- Somebody <s@example.org>  Tue, 04 Nov 2025 10:00:00 +0100\n\n`;
+const changelog = entry('1:2.0-1', 'newest') + entry('1:1.0-1', 'installed');
+const newEntries = { entries: { known: true, value: entry('1:2.0-1', 'newest').trimEnd() }, isTransient: false };
+const failure = (why: string, isTransient: boolean) => ({ entries: { known: false, why }, isTransient });
 
-test('returns only changelog entries newer than the installed version, newest first', () => {
-  const text = getChangelogSince(log, '9.0.10');
-  assert.match(text, /newest[^]*between \(with an aside\)/);
-  assert.doesNotMatch(text, /installed|old/);
-  assert.equal(text, text.trimEnd());
-});
+interface Setup {
+  readonly files?: Readonly<Record<string, Buffer>>;
+  /** The shell commands that replace apt-get. `$ARCHIVE` is the built package. */
+  readonly aptGet?: string;
+  readonly isCached?: true;
+  readonly archiveBytes?: number | 'server';
+}
 
-test('returns only the newest entry for a new package', () => assert.doesNotMatch(getChangelogSince(log, undefined), /between/));
+function fetchChangelog(context: TestContext, setup: Setup) {
+  const { files = { 'changelog.Debian.gz': gzipSync(changelog) }, aptGet = 'cp "$ARCHIVE" .', archiveBytes = 1000 } = setup;
+  const root = mkdtempSync(join(tmpdir(), 'proxroll-changelog-test-'));
+  context.after(() => rmSync(root, { recursive: true }));
+  for (const folder of ['tree/DEBIAN', 'tree/usr/share/doc/tool', 'cache/archives'])
+    mkdirSync(join(root, folder), { recursive: true, mode: 0o755 });
+  writeFileSync(
+    join(root, 'tree/DEBIAN/control'),
+    'Package: tool\nVersion: 1:2.0-1\nArchitecture: all\nMaintainer: a <a@example.org>\nDescription: a\n',
+  );
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(root, 'tree/usr/share/doc/tool', name), content);
+  const archive = join(root, setup.isCached ? 'cache/archives' : '', 'tool_1%3a2.0-1_all.deb');
+  execFileSync('dpkg-deb', ['--root-owner-group', '-Zgzip', '--build', join(root, 'tree'), archive]);
+  writeFileSync(join(root, 'apt-get'), `#!/bin/sh\n${aptGet}\n`, { mode: 0o755 });
+  const query = changelogQuery({
+    change: { name: 'tool', to: '1:2.0-1' },
+    sinceVersion: '1:1.0-1',
+    ...(archiveBytes === 'server' ? {} : { archiveBytes }),
+  });
+  const args = query.command.argv.slice(1).map((arg) => arg.replaceAll('/var/cache/apt', join(root, 'cache')));
+  const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, ARCHIVE: archive, CHANGELOG: changelog };
+  const { status, stdout, stderr } = spawnSync('sh', args, { encoding: 'utf8', env, maxBuffer: 4 << 20 });
+  assert.deepEqual(readdirSync(join(root, 'cache')), ['archives'], 'the temporary folder must be removed');
+  return query.parse({ exitCode: status ?? -1, stdout, stderr, tookMs: 0 }, 'pve1');
+}
 
-test('returns nothing when a changelog has no newer entries', () => assert.equal(getChangelogSince(log, '9.1.2'), ''));
-
-test('requests a changelog by name and version, with a timeout', () => {
-  const { argv, deadlineMs, effect } = changelogQuery('pve-manager', '9.1.2', '9.0.10').command;
-  assert.deepEqual(argv.slice(-3), ['changelog', '--', 'pve-manager=9.1.2']);
-  assert.ok(deadlineMs <= 30_000);
-  assert.equal(effect, 'reads');
-});
+const cases: readonly (readonly [string, Setup, unknown])[] = [
+  ['reads the new entries from a downloaded archive', {}, newEntries],
+  ['downloads nothing if apt has cached the archive', { isCached: true, aptGet: 'exit 100', archiveBytes: 1e18 }, newEntries],
+  ['reads the changelog of a native package', { files: { 'changelog.gz': gzipSync(changelog) } }, newEntries],
+  [
+    'prefers the Debian changelog to the upstream one',
+    { files: { 'changelog.gz': gzipSync('news'), 'changelog.Debian.gz': gzipSync(changelog) } },
+    newEntries,
+  ],
+  ['reads from the changelog server', { archiveBytes: 'server', aptGet: 'printf %s "$CHANGELOG" >tool.changelog' }, newEntries],
+  [
+    'downloads nothing onto a disk that is too full',
+    { archiveBytes: 1e18 },
+    failure('too little free space in /var/cache/apt to download it', true),
+  ],
+  [
+    "reports apt's error without the URL",
+    { aptGet: 'echo "E: Failed to fetch http://me:secret@mirror.example/tool.deb  404  Not Found" >&2; exit 100' },
+    failure('404  Not Found', true),
+  ],
+  ['reports a package without a changelog', { files: {} }, failure('the package contains no readable changelog', false)],
+  [
+    'reports a changelog that is not compressed',
+    { files: { 'changelog.Debian.gz': Buffer.from(changelog) } },
+    failure('the package contains no readable changelog', false),
+  ],
+  [
+    'stops reading a changelog that expands to a huge size',
+    { files: { 'changelog.Debian.gz': gzipSync(entry('1:2.0-1', 'filler\n'.repeat(2_000_000))) } },
+    failure('the new changelog entries are larger than 3 MiB', false),
+  ],
+];
+for (const [title, setup, expected] of cases) test(title, (context) => assert.deepEqual(fetchChangelog(context, setup), expected));

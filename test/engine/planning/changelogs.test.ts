@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listPlannedPackageChanges } from '../../../src/model/plan/package-changes.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
-import type { CommandResult, Shell } from '../../../src/ports/shell.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
 import { fetchPlanChangelogs } from '../../../src/engine/planning/changelogs.ts';
 import { packageSet } from '../../builders.ts';
+import { answer, changelogAnswer, createScriptedMachine } from '../cves/scripted-machine.ts';
 
-const host = { name: 'pve1', own: true };
 const track = (node: string, ...names: readonly string[]) =>
   ({ node, steps: [], set: packageSet(...names), rebootReasons: [], drained: false, guests: [] }) as const;
 const plan = (...tracks: Plan['tracks']): Plan => ({ takenAtMs: 0, tracks, left: [] });
@@ -15,12 +14,6 @@ const clock = (stepMs: number) => {
   let now = 0;
   return { now: () => now, elapsed: () => (now += stepMs), sleep: () => Promise.resolve() };
 };
-const answer = (exitCode: number, stdout: string, stderr: string): CommandResult => ({ exitCode, stdout, stderr, tookMs: 1 });
-const shell = (run: (wanted: string) => CommandResult): Shell => ({
-  run: (_host, { argv }) => Promise.resolve().then(() => run(argv.at(-1) ?? '')),
-  runAll: () => Promise.reject(new Error('nothing is asked at once')),
-  disconnect: () => Promise.resolve(),
-});
 
 test('lists a package once, with all nodes that get it', () => {
   const changes = listPlannedPackageChanges(plan(track('pve2', 'bash', 'libc6'), track('pve1', 'libc6')));
@@ -34,37 +27,35 @@ test('lists a package once, with all nodes that get it', () => {
 });
 
 test('reports why a changelog is unavailable, and still returns the others', async () => {
-  const fakeShell = shell((wanted) => {
-    if (wanted.startsWith('bash=')) throw new ShellError('no-answer', 'pve1', ['apt-get'], 'took longer than 20 s');
-    if (wanted.startsWith('dbus='))
-      return answer(100, '', 'E: Failed to fetch https://x.example/c  Changelog unavailable for dbus=1 (Could not resolve x.example)\n');
-    return answer(0, 'libc6 (9:9) trixie; urgency=medium\n\n  * fixed\n', '');
+  const { hostShell } = createScriptedMachine('pve1', (request) => {
+    if (request.endsWith('bash')) throw new ShellError('no-answer', 'pve1', ['apt-get'], 'took longer than 20 s');
+    if (request.endsWith('dbus'))
+      return answer(1, '', 'E: Failed to fetch https://x.example/c  Changelog unavailable for dbus=1 (Could not resolve x.example)\n');
+    return changelogAnswer('fixed');
   });
-  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, plan(track('pve1', 'bash', 'dbus', 'libc6')), clock(0));
+  const found = await fetchPlanChangelogs(hostShell, plan(track('pve1', 'bash', 'dbus', 'libc6')), clock(0));
   assert.deepEqual(
-    found.map(({ name, changelog }) => [name, changelog.known ? changelog.value.slice(0, 11) : changelog.why.replace(/^.*took/, 'took')]),
+    found.map(({ name, changelog }) => [name, changelog.known ? changelog.value.slice(0, 12) : changelog.why.replace(/^.*took/, 'took')]),
     [
       ['bash', 'took longer than 20 s (while running `apt-get`)'],
       ['dbus', 'Could not resolve x.example'],
-      ['libc6', 'libc6 (9:9)'],
+      ['libc6', 'source (9:9)'],
     ],
   );
 });
 
 test('fetches no more changelogs after the timeout', async () => {
-  let asked = 0;
-  const fakeShell = shell(() => ((asked += 1), answer(0, '', '')));
-  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
-  assert.equal(asked, 2);
+  const { hostShell, requests } = createScriptedMachine('pve1', () => changelogAnswer('fixed'));
+  const found = await fetchPlanChangelogs(hostShell, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
+  assert.equal(requests.length, 2);
   assert.equal(found.length, 6);
   assert.match(found.map(({ changelog }) => (changelog.known ? '' : changelog.why)).join(), /timed out/);
 });
 
 test('never passes package names from a guest to apt on the local node', async () => {
-  const asked: string[] = [];
-  const fakeShell = shell((wanted) => (asked.push(wanted), answer(0, '', '')));
+  const { hostShell, requests } = createScriptedMachine('pve1', () => changelogAnswer('fixed'));
   const guest = { stage: 'guests', node: 'web', steps: [], gets: [], set: packageSet('dbus', 'nginx') };
-  const found = await fetchPlanChangelogs({ shell: fakeShell, host }, { ...plan(track('pve1', 'dbus')), machines: [guest] }, clock(0));
+  const found = await fetchPlanChangelogs(hostShell, { ...plan(track('pve1', 'dbus')), machines: [guest] }, clock(0));
   assert.deepEqual(
     found.map(({ name, nodes, changelog }) => [name, nodes, changelog.known]),
     [
@@ -72,8 +63,5 @@ test('never passes package names from a guest to apt on the local node', async (
       ['nginx', ['web'], false],
     ],
   );
-  assert.deepEqual(
-    asked.map((wanted) => wanted.split('=')[0]),
-    ['dbus'],
-  );
+  assert.deepEqual(requests, ['archive dbus']);
 });

@@ -1,10 +1,6 @@
 /** Collects the facts that one node reports about itself. */
 import { mergeConfiguredAndFetchedRepositories } from '../../../clients/apt/apt-get.ts';
-import {
-  partialUpgradeDownloadSizeQuery,
-  partialUpgradeSimulationQuery,
-  upgradeDownloadSizeQuery,
-} from '../../../clients/apt/simulation.ts';
+import { partialUpgradeDownloadSizeQuery, upgradeDownloadSizeQuery } from '../../../clients/apt/simulation.ts';
 import { activeTasksQuery } from '../clients/tasks.ts';
 import { buildBackupAttempts, backupLogsQuery, finishedBackupsQuery, taskHistoryQuery } from '../clients/backup-logs.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
@@ -74,7 +70,7 @@ import { readKexecBootHistory } from './quick-boot-history.ts';
 import { getAptCacheFreeBytes, getConfiguredRebootMethod } from './node-selectors.ts';
 import { gib } from '../../../model/text/format.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { emptyPackageSet, isEmptyPackageSet, selectSecurityUpdates } from '../../../model/packages/package-set.ts';
+import { emptyPackageSet, isEmptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { Config } from '../../../config/schema.ts';
 import type { FastRebootFacts, HostFacts, HostQueryResult, TaskFacts } from '../../../model/cluster/node.ts';
 import { findActiveHold } from '../../../model/cluster/hold.ts';
@@ -83,6 +79,7 @@ import type { Clock } from '../../../ports/clock.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { ShellError } from '../../../ports/shell.ts';
+import { selectAptUpgrades } from '../../../engine/cves/select-upgrades.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -163,7 +160,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     ...facts,
     uptimeS,
     repositories: fetched.known ? mapQueryResult(configured, (all) => mergeConfiguredAndFetchedRepositories(all, fetched.value)) : fetched,
-    ...(await readSelectedUpgrades(target, results, config)),
+    ...(await readSelectedUpgrades(target, results, config, { clock, store })),
     kernel: buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry }),
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors: mergeKernelErrors(facts.kernelErrors, kernelBuffer),
@@ -275,22 +272,19 @@ function filterTasksSinceBoot(
 /** Reads the pending packages that the configuration selects, and their download size if disk space may be short. */
 async function readSelectedUpgrades(
   target: HostShell,
-  { pending, fileSystems }: Pick<HostFacts, 'pending' | 'fileSystems'>,
+  { pending: available, fileSystems }: Pick<HostFacts, 'pending' | 'fileSystems'>,
   config: Config,
+  ports: ObserverPorts,
 ): Promise<Pick<HostFacts, 'pending' | 'fetchBytes'>> {
   if (config.upgrade === 'none') return { pending: knownValue(emptyPackageSet) };
+  const pending = await selectAptUpgrades(target, available, config, ports);
   const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
-  if (config.upgrade === 'full' || !pending.known) {
-    if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
-    const [fetchBytes] = await runQueryList(target, [upgradeDownloadSizeQuery]);
-    return { pending, fetchBytes };
-  }
-  const chosen = selectSecurityUpdates(pending.value, config.upgrade_also);
-  if (chosen.length === 0) return { pending: knownValue({ ...emptyPackageSet, keptBack: pending.value.keptBack }) };
-  if (mayLackSpace)
-    return runQueries(target, { pending: partialUpgradeSimulationQuery(chosen), fetchBytes: partialUpgradeDownloadSizeQuery(chosen) });
-  const [set] = await runQueryList(target, [partialUpgradeSimulationQuery(chosen)]);
-  return { pending: set };
+  if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
+  const { chosen } = pending.value;
+  const [fetchBytes] = await runQueryList(target, [
+    chosen === undefined ? upgradeDownloadSizeQuery : partialUpgradeDownloadSizeQuery(chosen),
+  ]);
+  return { pending, fetchBytes };
 }
 
 /**

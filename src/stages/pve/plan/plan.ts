@@ -9,7 +9,7 @@ import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import {
-  noUpdatesSkipReason,
+  getNoUpgradeSkipReason,
   type GuestEvacuation,
   type SkippedMachine,
   type Plan,
@@ -96,7 +96,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
           lift: fixAndRecheck,
         },
       };
-    if (skippedCeph.length === 0) return { kind: 'left', reason: noUpdatesSkipReason };
+    if (skippedCeph.length === 0) return { kind: 'left', reason: getNoUpgradeSkipReason(set) };
     return { kind: 'left', reason: { why: skippedCeph.join('; '), lift: formatManualCephRestart(cephRestarts.skipped) } };
   }
   const drained = needsDrain(set, reboots, cluster, config);

@@ -1,0 +1,12 @@
+/** Simulates `apt-cache show NAME[=VERSION]...` for pending packages. */
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateAptCache(process: SimProcess): number {
+  if (process.argv[1] !== 'show') return process.fail(100, `E: Invalid operation ${process.argv[1] ?? ''}`);
+  const found = process.node.apt.pending.filter(({ name, to }) => process.argv.includes(name) || process.argv.includes(`${name}=${to}`));
+  for (const { name, source, to, bytes } of found) {
+    const bareName = name.replace(/:.*/, '');
+    process.out(`Package: ${bareName}`, ...(source === bareName ? [] : [`Source: ${source}`]), `Version: ${to}`, `Size: ${bytes}`, '');
+  }
+  return found.length === 0 ? process.fail(100, 'E: No packages found') : 0;
+}

@@ -1,0 +1,53 @@
+/** Reads which versions a machine has on disk, and whether it still runs older code. */
+import { listPackagesChangedSinceBoot, packageInstallTimesQuery, packagesOwningFilesQuery } from '../../clients/apt/dpkg.ts';
+import { installedSourceVersionsQuery } from '../../clients/apt/source-packages.ts';
+import type { HostShell } from '../../clients/core/command.ts';
+import { runQueries, tryQuery } from '../../clients/core/query.ts';
+import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
+import { runningKernelQuery } from '../../clients/linux/kernel.ts';
+import { replacedMappedFilesQuery } from '../../clients/linux/processes.ts';
+import type { CodeInUseFacts } from '../../model/cves/fix-state.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
+import { ShellError } from '../../ports/shell.ts';
+
+/** Returns `undefined` if the machine does not respond or its installed packages cannot be read. */
+export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFacts | undefined> {
+  try {
+    const { installed, runningKernel, times, nowMs, uptimeS, replaced } = await runQueries(hostShell, {
+      installed: installedSourceVersionsQuery,
+      runningKernel: runningKernelQuery,
+      times: packageInstallTimesQuery(['*']),
+      nowMs: hostTimeQuery,
+      uptimeS: uptimeQuery,
+      replaced: replacedMappedFilesQuery,
+    });
+    if (!installed.known) return undefined;
+    return {
+      installed: installed.value,
+      runningKernel,
+      changedSinceBoot: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
+      outdatedInMemory: replaced.known ? await findOwningPackages(hostShell, replaced.value) : replaced,
+    };
+  } catch (error) {
+    if (error instanceof ShellError) return undefined;
+    throw error;
+  }
+}
+
+const maxFilePatterns = 500;
+
+/**
+ * Finds the packages that own replaced files. Only the file name is matched, because dpkg may know `/usr/lib` as `/lib`. A library's version
+ * is ignored, because the new package may have renamed `libz.so.1.2` to `libz.so.1.3`.
+ */
+async function findOwningPackages(hostShell: HostShell, paths: readonly string[]): Promise<QueryResult<readonly string[]>> {
+  const toPattern = (path: string) =>
+    `*/${path
+      .slice(path.lastIndexOf('/') + 1)
+      .replace(/\.dpkg-(new|tmp)$/, '')
+      .replaceAll(/[^\w.+-]/g, '?')
+      .replace(/(-\d[\d.]{0,20})?\.so(\..*)?$/, (_, version) => (version === undefined ? '.so*' : '-*.so*'))}`;
+  const patterns = [...new Set(paths.map(toPattern))];
+  if (patterns.length > maxFilePatterns) return unknownValue(`more than ${maxFilePatterns} replaced files are in use`);
+  return patterns.length === 0 ? knownValue([]) : tryQuery(hostShell, packagesOwningFilesQuery(patterns));
+}

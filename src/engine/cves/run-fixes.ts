@@ -1,0 +1,60 @@
+/** Determines at the end of a run which CVEs it has fixed. It uses only cached changelogs, so it never downloads anything. */
+import { sortCveIds } from '../../model/cves/changelog.ts';
+import { getCveFixState, listPendingCveFixes } from '../../model/cves/fix-state.ts';
+import type { MachineCveResult } from '../../model/cves/run-results.ts';
+import { getPackageChangeKey, indexByPackageChange } from '../../model/cves/source-updates.ts';
+import type { CveFix } from '../../model/inventory/inventory.ts';
+import { buildNodeStepId } from '../../model/plan/step.ts';
+import type { HealthProblem } from '../../model/run/health.ts';
+import { readInventory } from '../inventory/inventory-file.ts';
+import type { MachinePatchOutcome } from '../journal/run-state.ts';
+import { getHostShell, type RunContext } from '../run-context.ts';
+import { readCodeInUse } from './code-in-use.ts';
+import { readCachedCves } from './pending-cves.ts';
+
+/**
+ * Returns a result for each patched machine whose updates name CVEs.
+ *
+ * @param unhealthy - These machines are not contacted, so none of their fixes counts as running.
+ */
+export async function readRunCveResults(context: RunContext, unhealthy: readonly HealthProblem[]): Promise<readonly MachineCveResult[]> {
+  const patched = context.state().nodesDone.filter(({ failed, packages, rebooted }) => failed !== true && (packages > 0 || rebooted));
+  const inventory = patched.some(({ rebooted }) => rebooted) ? await readInventory(context.runtime.ports.store) : undefined;
+  const results: MachineCveResult[] = [];
+  for (const outcome of patched) {
+    // A restart also activates the fixes that were installed before this run.
+    const row =
+      outcome.rebooted && inventory?.known === true ? inventory.value.rows.find(({ title }) => title === outcome.node) : undefined;
+    const earlier = (row?.cveFixes ?? []).filter(({ state }) => state === 'installed');
+    const isHealthy = !unhealthy.some(({ subject }) => subject === outcome.node);
+    results.push(await readMachineResult(outcome, earlier, isHealthy, context));
+  }
+  return results.filter(({ running, awaitingRestart }) => running.length + awaitingRestart.length > 0);
+}
+
+async function readMachineResult(
+  { node: machine }: MachinePatchOutcome,
+  earlier: readonly CveFix[],
+  isHealthy: boolean,
+  context: RunContext,
+): Promise<MachineCveResult> {
+  const { store, clock } = context.runtime.ports;
+  const { steps, plan } = context.state();
+  const upgrade = steps.get(buildNodeStepId(machine, 'upgrade'))?.step;
+  const { changes = [] } = (upgrade?.kind === 'upgrade' ? upgrade : plan?.machines?.find(({ node }) => node === machine))?.set ?? {};
+  const updates = await readCachedCves(store, machine, changes);
+  const fixes = [...listPendingCveFixes(updates, clock.now()), ...earlier];
+  const facts = fixes.length > 0 && isHealthy ? await readCodeInUse(getHostShell(context, machine)) : undefined;
+  const listCves = (state: CveFix['state']) =>
+    sortCveIds(fixes.flatMap((fix) => ((facts === undefined ? 'installed' : getCveFixState(fix, facts)) === state ? fix.cves : [])));
+  // Two packages can name the same CVE. It is fixed only when both are running.
+  const awaitingRestart = listCves('installed');
+  const unfinished = new Set([...awaitingRestart, ...listCves('pending')]);
+  const index = indexByPackageChange(updates);
+  return {
+    machine,
+    running: listCves('running').filter((id) => !unfinished.has(id)),
+    awaitingRestart,
+    unreadPackages: changes.filter((change) => index.get(getPackageChangeKey(change))?.cves.known !== true).length,
+  };
+}

@@ -1,0 +1,38 @@
+/** Applies the `upgrade` setting to the pending updates of a node, guest or machine that uses apt. */
+import { partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import type { HostShell } from '../../clients/core/command.ts';
+import { runQueryList } from '../../clients/core/query.ts';
+import type { Config } from '../../config/schema.ts';
+import { markChangesNamingCves, recordSkippedUpdates } from '../../model/cves/security-selection.ts';
+import { emptyPackageSet, isSecurityUpdate, selectSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
+import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
+import type { Ports } from '../../ports/ports.ts';
+import { fetchPendingCves, readCachedCves } from './pending-cves.ts';
+
+/** A run reads its machines many times. It does not repeat a failed download, which would delay it and could change its plan. */
+const retryAfterMs = 6 * 3_600_000;
+
+/**
+ * Returns the updates that a run would install. Only `upgrade: security` fetches changelogs, because only its selection depends on them.
+ *
+ * @throws ShellError if the machine does not respond.
+ */
+export async function selectAptUpgrades(
+  hostShell: HostShell,
+  available: QueryResult<PackageSet>,
+  { upgrade, upgrade_also }: Pick<Config, 'upgrade' | 'upgrade_also'>,
+  ports: Pick<Ports, 'store' | 'clock'>,
+): Promise<QueryResult<PackageSet>> {
+  if (!available.known) return available;
+  const { changes, keptBack } = available.value;
+  if (upgrade !== 'security')
+    return knownValue(markChangesNamingCves(available.value, await readCachedCves(ports.store, hostShell.host.name, changes)));
+  const undecided = changes.filter((change) => !isSecurityUpdate(change));
+  const updates = await fetchPendingCves(hostShell, undecided, ports, retryAfterMs);
+  const chosen = selectSecurityUpdates(markChangesNamingCves(available.value, updates), upgrade_also);
+  const [selected] =
+    chosen.length === 0
+      ? [knownValue({ ...emptyPackageSet, keptBack })]
+      : await runQueryList(hostShell, [partialUpgradeSimulationQuery(chosen)]);
+  return mapQueryResult(selected, (set) => recordSkippedUpdates(markChangesNamingCves(set, updates), available.value, updates));
+}

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { formatSkippedUpdates, markChangesNamingCves, recordSkippedUpdates } from '../../../src/model/cves/security-selection.ts';
+import type { SourceUpdateCves } from '../../../src/model/cves/source-updates.ts';
+import { selectSecurityUpdates, type PackageChange, type PackageSet } from '../../../src/model/packages/package-set.ts';
+import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+
+const upgraded = (name: string): PackageChange => ({ name, from: '1', to: '2', origin: 'Proxmox:stable' });
+const image: PackageChange = { name: 'proxmox-kernel-6.17.2-1-pve-signed', to: '2', origin: 'Proxmox:stable' };
+const [series, defaultKernel, qemu] = [upgraded('proxmox-kernel-6.17'), upgraded('proxmox-default-kernel'), upgraded('pve-qemu-kvm')];
+const setOf = (...changes: PackageChange[]): PackageSet => ({ changes, removals: [], keptBack: [] });
+const [named, none, unread] = [knownValue(['CVE-2026-1000']), knownValue([]), unknownValue('the download failed')];
+
+function update(cves: SourceUpdateCves['cves'], ...packages: PackageChange[]): SourceUpdateCves {
+  return { source: 'source', version: '2', packages, cves, ...(packages.includes(image) ? { isKernel: true } : {}) };
+}
+
+const select = (set: PackageSet, ...updates: SourceUpdateCves[]) => selectSecurityUpdates(markChangesNamingCves(set, updates), []);
+
+test('selects only the packages whose changelog is known to name a CVE', () => {
+  const set = setOf(image, series, defaultKernel, qemu);
+  assert.deepEqual(select(set, update(named, image, series), update(none, qemu)), ['proxmox-kernel-6.17=2']);
+  assert.deepEqual(select(set, update(unread, image, series), update(named, qemu)), ['pve-qemu-kvm=2']);
+});
+
+test('ignores what a changelog said about another version', () =>
+  assert.deepEqual(select(setOf(qemu), update(named, { ...qemu, from: '0' })), []));
+
+test('selects the default kernel if the fix is only in a new kernel series', () => {
+  assert.deepEqual(select(setOf(image, defaultKernel, qemu), update(named, image)), ['proxmox-default-kernel=2']);
+  assert.deepEqual(select(setOf(image, defaultKernel, qemu), update(none, image)), []);
+});
+
+function describeSkipped(selected: PackageSet, available: PackageSet, ...updates: SourceUpdateCves[]): string | undefined {
+  const { skipped } = recordSkippedUpdates(selected, available, updates);
+  return skipped && formatSkippedUpdates(skipped);
+}
+
+test('says how many updates are skipped, and whether the kernel is among them', () => {
+  assert.equal(describeSkipped(setOf(qemu), setOf(qemu)), undefined);
+  assert.equal(describeSkipped(setOf(image), setOf(image, qemu)), '1 update skipped by upgrade: security');
+  assert.equal(describeSkipped(setOf(), setOf(image)), '1 update skipped by upgrade: security, namely the kernel');
+  assert.equal(
+    describeSkipped(setOf(), setOf(qemu, image), update(none, image)),
+    '2 updates skipped by upgrade: security, among them the kernel',
+  );
+});
+
+test('says that fixes may be missed if a changelog is unreadable, and names the kernel first', () =>
+  assert.equal(
+    describeSkipped(setOf(), setOf(qemu, image), update(unread, qemu), update(unread, image)),
+    '2 updates skipped by upgrade: security, among them the kernel; security fixes may be missed, because the changelog of proxmox-kernel-6.17.2-1-pve-signed and 1 other package could not be read (the download failed)',
+  ));
