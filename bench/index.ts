@@ -13,6 +13,7 @@ import { rehearsalBenchmark } from './rehearse.ts';
 import { simulatorSpeedBenchmark } from './sim.ts';
 import { startupBenchmark } from './start.ts';
 import { sweepBenchmark } from './sweep.ts';
+import { updateOverviewBenchmark } from './updates.ts';
 
 export const allBenchmarks: readonly Benchmark[] = [
   overheadBenchmark,
@@ -26,6 +27,7 @@ export const allBenchmarks: readonly Benchmark[] = [
   memoryBenchmark,
   guestPatchingBenchmark,
   journalReadingBenchmark,
+  updateOverviewBenchmark,
   webPageBenchmark,
 ];
 

@@ -24,6 +24,7 @@ import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
+import { createInventoryListener } from './inventory/run-listener.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournald } from './logging/journald.ts';
 import { createLogger, type Logger } from './logging/logger.ts';
@@ -118,7 +119,7 @@ export async function connect(
   });
 }
 
-/** Creates the event listeners for metrics and notifications. Each listener's module is imported only if the feature is enabled. */
+/** Creates the event listeners for the inventory, metrics and notifications. Optional modules are imported only if they are needed. */
 async function createRunListener(runtime: Runtime, loaded: NotificationReceiverSet, log: Logger): Promise<RunListener> {
   const { clock, store } = runtime.ports;
   const listeners: RunListener[] = [];
@@ -127,6 +128,9 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
     const { createMetricsListener } = await import('./metrics/export.ts');
     const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
     listeners.push(createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the metrics file could not be written') }));
+  } else {
+    // The metrics listener refreshes the inventory itself, so that the machines are inspected only once after a run.
+    listeners.push(createInventoryListener(runtime, (err) => log.warn({ err }, 'the update inventory could not be refreshed')));
   }
   for (const problem of loaded.problems) log.warn(formatSecretProblem(problem));
   if (loaded.receivers.length > 0) {

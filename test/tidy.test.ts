@@ -57,11 +57,12 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/report/': [...foundation, ...runState],
   'src/logging/': [...foundation, ...runState, 'src/report/'],
   'src/notifications/': [...foundation, ...runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
-  'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/notifications/run-listener.ts'],
+  'src/inventory/': [...foundation, 'src/engine/', 'src/stages/', 'src/notifications/run-listener.ts'],
+  'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/notifications/run-listener.ts'],
   'src/web/': [...foundation, 'src/engine/', 'src/report/', 'src/logging/', 'src/notifications/'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/web/http-messages.ts'],
-  'src/cli/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/web/'],
-  'sim/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/cli/interfaces.ts'],
+  'src/cli/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/web/'],
+  'sim/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/cli/interfaces.ts'],
 };
 
 for (const [folder, others] of Object.entries(allowedImports))

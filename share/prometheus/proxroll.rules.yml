@@ -109,3 +109,30 @@ groups:
           summary: 'The certificate of {{ $labels.name }} expires in {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll run --stage certificates renews it, or says why it cannot'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#certificate.failed{{ end }}'
+
+      - alert: ProxrollUpdatesUnknown
+        expr: proxroll_update_status{status=~"unknown|stale"} == 1
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: 'The pending updates of {{ $labels.machine }} of {{ $labels.cluster }} are unknown'
+          description: 'It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#packages{{ end }}'
+
+      - alert: ProxrollMachineSecurityPending
+        expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Security updates for {{ $labels.machine }} of {{ $labels.cluster }} have been waiting for {{ $value | humanizeDuration }}'
+          description: 'On the node where proxroll runs: proxroll updates'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollOutOfSupport
+        expr: proxroll_support_end_timestamp_seconds < time()
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.machine }} of {{ $labels.cluster }} runs a release that no longer gets security updates'
+          description: 'Upgrade it to a supported release. On the node where proxroll runs: proxroll updates'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#end-of-support{{ end }}'

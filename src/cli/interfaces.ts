@@ -5,6 +5,8 @@ import type { ClusterResources } from '../model/cluster/cluster-resources.ts';
 import type { RunTrigger } from '../gates/admission.ts';
 import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
+import type { Inventory } from '../model/inventory/inventory.ts';
+import type { QueryResult } from '../model/query-result.ts';
 import type { Finding } from '../model/run/finding.ts';
 import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold.ts';
 import type { GuestListRow } from '../model/guests/guest.ts';
@@ -233,6 +235,14 @@ export interface CliActions {
    * @throws CommandRefusedError if the node does not exist.
    */
   unhold(node: string | undefined): Promise<void>;
+  /** Reads the stored inventory. It is unknown if the file is missing or damaged. */
+  readInventory(): Promise<QueryResult<Inventory>>;
+  /**
+   * Refreshes the package lists, inspects the enrolled machines and stores the inventory.
+   *
+   * @returns A message if a run or an approved plan prevented some or all of that.
+   */
+  refreshInventory(): Promise<string | undefined>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
   guests(vmids: readonly number[]): Promise<readonly GuestListRow[]>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */

@@ -27,6 +27,7 @@ import { addResumeCommand } from './commands/resume.ts';
 import { addRunCommand } from './commands/run.ts';
 import { CliSession } from './session.ts';
 import { addStatusCommand } from './commands/status.ts';
+import { addUpdatesCommand } from './commands/updates.ts';
 import { addExplainSkipsCliCommand } from './commands/why-not.ts';
 
 const exitCodes = Object.entries(Exit)
@@ -77,6 +78,7 @@ export function buildCliProgram(session: CliSession): Command {
     session.globals = { debug: debug === true, ...omitUndefined({ configFile: config }) };
   });
   for (const add of [
+    addUpdatesCommand,
     addCheckCommand,
     addPlanCommand,
     addApproveCommand,
@@ -115,6 +117,7 @@ function addHelpHints(command: Command, name: string): void {
 
 /** The main help lists the commands by task, in this order. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
+  ['See what is pending', ['updates']],
   ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
   ['During a run', ['status', 'pause', 'resume', 'cancel', 'loans']],
   ['After a run', ['report', 'history', 'bundle']],

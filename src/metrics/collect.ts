@@ -49,28 +49,6 @@ export function addClusterStateToMetricsHistory(
   return { ...before, nodes: Object.fromEntries(known) };
 }
 
-/** Records when each machine was patched and when a run last succeeded. */
-export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
-  const nodes = { ...before.nodes };
-  const machines = { ...before.machines };
-  for (const { node, stage, atMs, packages, rebooted, left, failed = false, hasOutdatedCeph } of state.nodesDone) {
-    if (stage !== undefined) {
-      const { atMs: lastAtMs = 0, patchedAtMs } = machines[node] ?? {};
-      if (atMs > lastAtMs) machines[node] = { stage, atMs, failed, ...omitUndefined({ patchedAtMs: failed ? patchedAtMs : atMs }) };
-      continue;
-    }
-    const { publishedAtMs, ...known } = nodes[node] ?? {};
-    if ((packages === 0 && !rebooted) || hasOutdatedCeph === true || atMs < (known.patchedAtMs ?? 0)) continue;
-    // A security fix does not count as applied while it still needs a reboot.
-    const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
-    nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
-  }
-  const isSuccess =
-    state.phase === 'finished' && !hasRunFailuresOrHealthProblems(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
-  const success = isSuccess && state.lastAtMs > (before.lastSuccessMs ?? 0) ? { lastSuccessMs: state.lastAtMs } : {};
-  return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
-}
-
 /**
  * Marks machines that were removed from the configuration or the cluster. Otherwise their metrics would remain, and alerts about them could
  * never resolve.

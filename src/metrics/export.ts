@@ -21,7 +21,6 @@ import {
   buildMetrics,
   markRemovedMachinesInMetricsHistory,
   recordSecurityFixPublicationTime,
-  addRunToMetricsHistory,
   addClusterStateToMetricsHistory,
   buildRunMetrics,
   type NextRunForecast,
@@ -32,7 +31,18 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { listGuestUpdateStatuses } from '../stages/guests/list-guests.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
-import { readMetricsHistory, writeMetricsHistory, type MetricsHistory } from '../engine/journal/metrics-history.ts';
+import {
+  addRunToMetricsHistory,
+  readHistoryWithRecentRuns,
+  readMetricsHistory,
+  writeMetricsHistory,
+  type MetricsHistory,
+} from '../engine/journal/metrics-history.ts';
+import { readInventory, writeInventory } from '../engine/inventory/inventory-file.ts';
+import { collectInventory, type CollectedInventory } from '../inventory/refresh.ts';
+import type { Inventory } from '../model/inventory/inventory.ts';
+import { knownValue, type QueryResult } from '../model/query-result.ts';
+import { addInventoryToMetrics } from './inventory-metrics.ts';
 
 export interface MetricsWriter {
   /**
@@ -64,6 +74,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   const { store, clock, shell } = runtime.ports;
   let clusterState: ClusterState | undefined;
   let machines: readonly MachinePatchStatus[] = [];
+  let inventory: QueryResult<Inventory> | undefined;
   let forecast: NextRunForecast | undefined;
   let lastRun: RunState | undefined;
   let isPollingApt = false;
@@ -78,9 +89,11 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
         const common = { version: runtime.version, web: runtime.config.web_address, machines, isExecuting: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
+        const metrics = buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, nextRun: forecast }), ...run });
+        inventory ??= await readInventory(store);
         await write(
           await formatPrometheusMetrics(
-            buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, nextRun: forecast }), ...run }),
+            inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics,
           ),
         );
       })
@@ -139,7 +152,10 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
       if (!isUrgent && lastRun !== undefined)
         enqueueUpdate(async (history) => {
           clusterState = await discoverCluster(runtime);
-          machines = await readMachineConditions(runtime, clusterState);
+          const conditions = await readMachineConditions(runtime, clusterState);
+          machines = conditions.patchStatuses;
+          inventory = knownValue(conditions.inventory);
+          await writeInventory(store, conditions.inventory).catch(onTrouble);
           forecast = await readNextRunForecast(runtime, clusterState);
           return markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
         });
@@ -156,22 +172,17 @@ function isUpgradeRunning(state: RunState | undefined): boolean {
 /** Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves. */
 export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boolean): Promise<ClusterMetrics> {
   const { store } = runtime.ports;
-  let history = await readMetricsHistory(store);
-  let lastRun: RunState | undefined;
-  for (const run of (await listRuns(store)).slice(-20)) {
-    const read = await readRun(store, run);
-    if (!read.readable) continue;
-    lastRun = read.state;
-    history = addRunToMetricsHistory(history, read.state);
-  }
+  const { history: before, lastRun } = await readHistoryWithRecentRuns(store);
   const clusterState = await discoverCluster(runtime);
-  history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
-  // While a run is active, only the process that executes the run may write the metrics history.
+  const history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(before, clusterState), runtime, clusterState);
+  // While a run is active, only the process that executes the run may write the metrics history and the inventory.
   if (!isRunActive) await writeMetricsHistory(store, history);
-  const machines = await readMachineConditions(runtime, clusterState);
+  const { inventory, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
+  if (!isRunActive) await writeInventory(store, inventory);
   const forecast = await readNextRunForecast(runtime, clusterState);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, isExecuting: isRunActive };
-  return buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
+  const metrics = buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
+  return addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs);
 }
 
 /**
@@ -199,19 +210,21 @@ async function readNextRunForecast(runtime: Runtime, clusterState: ClusterState)
 }
 
 /**
- * Reads the patch status of guests and other machines. Guests that are not configured for patching may belong to someone else, so they are
+ * Builds the inventory, and reads the patch status of all other machines and devices. Guests that are not configured for patching may belong to someone else, so they are
  * inspected only if `metrics.all_guests` is set.
  */
-async function readMachineConditions(runtime: Runtime, clusterState: ClusterState): Promise<readonly MachinePatchStatus[]> {
+async function readMachineConditions(runtime: Runtime, clusterState: ClusterState): Promise<CollectedInventory> {
   const { config } = runtime;
   const all = config.metrics.all_guests && clusterState.guests.known ? clusterState.guests.value : [];
   const others = all.filter((guest) => !guest.template && !isGuestConfiguredForPatching(config, guest)).map(({ vmid }) => vmid);
-  const [named, listed] = await Promise.all([
+  const [enrolled, devices, listed] = await Promise.all([
+    collectInventory(runtime, clusterState, { fetchLists: false }),
     readMachinePatchStatuses(runtime, clusterState),
     others.length === 0 ? [] : listGuestUpdateStatuses(runtime, clusterState, others),
   ]);
-  return [
-    ...named,
+  const patchStatuses = [
+    ...enrolled.patchStatuses,
+    ...devices,
     ...listed.flatMap((guest): readonly MachinePatchStatus[] => {
       const { pending: packages, security, restartDue } = guest;
       if (packages === undefined) return [];
@@ -220,4 +233,5 @@ async function readMachineConditions(runtime: Runtime, clusterState: ClusterStat
       ];
     }),
   ];
+  return { inventory: enrolled.inventory, patchStatuses };
 }

@@ -3,13 +3,21 @@
  * have no series.
  */
 import { Gauge, Registry } from 'prom-client';
+import { getSupportEndMs } from '../model/inventory/status.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { temporaryChangeKinds } from '../model/run/temporary-change.ts';
-import { rebootReasons, runResults, type AptProgressMetrics, type ClusterMetrics, type MachineMetrics } from '../model/metrics.ts';
+import {
+  rebootReasons,
+  runResults,
+  type AptProgressMetrics,
+  type ClusterMetrics,
+  type MachineMetrics,
+  type UpdateMetrics,
+} from '../model/metrics.ts';
 
 /** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
 export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {
-  const { version, web, cluster, lastRun, nodes, machines = [] } = metrics;
+  const { version, web, cluster, lastRun, nodes, machines = [], updates = [] } = metrics;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster });
   type Labels = Readonly<Record<string, string>>;
@@ -126,6 +134,37 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     'machine_info',
     'The firmware version of the network device.',
     machines.flatMap(({ stage, machine, version }) => (version === undefined ? [] : [[1, { stage, machine, version }] as const])),
+  );
+
+  const getLabels = ({ stage, row }: UpdateMetrics) => ({ stage, machine: row.title });
+  const perInventoryRow = (name: string, help: string, getValue: (item: UpdateMetrics) => number | undefined): void =>
+    gauge(
+      name,
+      help,
+      updates.map((item) => [getValue(item), getLabels(item)]),
+    );
+  gauge(
+    'update_status',
+    'The status that proxroll updates shows for the node or machine, as a label.',
+    updates.map((item) => [1, { ...getLabels(item), status: item.status }]),
+  );
+  perInventoryRow('updates_available', 'Available updates, including those that no run will install.', ({ counts }) => counts?.pending);
+  perInventoryRow('updates_security', 'Available updates that are known to be security updates.', ({ counts }) => counts?.security);
+  perInventoryRow(
+    'updates_unclassified',
+    'Available updates whose vendor does not say whether they fix vulnerabilities.',
+    ({ counts }) => counts?.unclassified,
+  );
+  perInventoryRow('updates_security_since_timestamp_seconds', 'When the oldest pending security update was first seen.', (item) =>
+    toSeconds(item.lastKnownCounts?.securitySinceMs),
+  );
+  perInventoryRow(
+    'updates_data_timestamp_seconds',
+    'The time of the last inspection or of the package lists, whichever is older.',
+    (item) => toSeconds(item.dataAsOfMs),
+  );
+  perInventoryRow('support_end_timestamp_seconds', 'When the security support of the installed release ends.', ({ row }) =>
+    row.release?.supportEndsOn === undefined ? undefined : toSeconds(getSupportEndMs(row.release.supportEndsOn)),
   );
   return registry.metrics();
 }

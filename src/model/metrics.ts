@@ -1,4 +1,5 @@
 /** The values that are exported to Prometheus. An unknown value is omitted and never reported as 0. */
+import type { AssessedRow } from './inventory/status.ts';
 import type { StepProgress } from './run/progress.ts';
 import type { TemporaryChange } from './run/temporary-change.ts';
 
@@ -24,6 +25,12 @@ export interface ClusterMetrics {
   readonly lastRun?: RunMetrics;
   readonly nodes: readonly NodeMetrics[];
   readonly machines?: readonly MachineMetrics[];
+  /** The inventory's rows for all enrolled machines, including the nodes. */
+  readonly updates?: readonly UpdateMetrics[];
+}
+
+export interface UpdateMetrics extends AssessedRow {
+  readonly stage: string;
 }
 
 /** The last observed patch status of a machine that is not a node. */

@@ -486,7 +486,7 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     'without any run it must say so',
     stored(undefined),
     0,
-    /^There has been no run on this node yet\. Preview a run: proxroll plan\n$/,
+    /^There has been no run on this node yet\. Preview a run: proxroll plan\nUpdates: unknown, because this test has no inventory\n$/,
     /^$/,
   ],
   ['of a finished run it must exit 0', stored(finished), 0, /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/, /^$/],

@@ -78,6 +78,8 @@ function remembering(actions: Partial<CliActions>, asked: string[]): CliActions 
       if (name === 'isCancelled') return () => Promise.resolve(false);
       // Without earlier runs there are no time estimates, which most tests do not need.
       if (name === 'readEarlierRuns' && action === undefined) return () => Promise.resolve([]);
+      if (name === 'readInventory' && action === undefined)
+        return () => Promise.resolve({ known: false, why: 'this test has no inventory' });
       if (action === undefined) throw new Error(`the command used ${String(name)}, which this test does not expect`);
       return (...args: readonly unknown[]) => {
         asked.push(

@@ -21,6 +21,10 @@ const helps: readonly [argv: string, text: string][] = [
       --version            print the version
       -h, --help           show this help
 
+    See what is pending:
+      updates [name]    show the pending updates of every node, guest and machine,
+                        worst first
+
     Patch the cluster:
       check             check whether a run can start, and list any problems that
                         prevent it

@@ -8,14 +8,13 @@ import {
   forecastNextRun,
   buildMetrics,
   recordSecurityFixPublicationTime,
-  addRunToMetricsHistory,
   addClusterStateToMetricsHistory,
 } from '../../src/metrics/collect.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { node, clusterState } from '../builders.ts';
 import { missing, ran } from '../monitoring/programs.ts';
 import { at, packages, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
-import type { MetricsHistory } from '../../src/engine/journal/metrics-history.ts';
+import { addRunToMetricsHistory, type MetricsHistory } from '../../src/engine/journal/metrics-history.ts';
 
 const empty: MetricsHistory = { nodes: {} };
 

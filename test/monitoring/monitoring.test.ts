@@ -20,6 +20,8 @@ import { serveMetrics, writeMetricsTextfile } from '../../src/adapters/network/m
 import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
 import type { ClusterMetrics } from '../../src/model/metrics.ts';
 import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
+import { assessInventoryRow } from '../../src/model/inventory/status.ts';
+import { buildGuestRow, buildReading, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
 import { freePort, got, missing, ran, started } from './programs.ts';
 
 const shipped = (path: string): string => fileURLToPath(new URL(`../../share/${path}`, import.meta.url));
@@ -58,6 +60,12 @@ const figures: ClusterMetrics = {
   })),
   machines: [
     { machine: 'certificate proxy', stage: 'certificates', failed: false, expires: [{ name: 'npm.home.arpa', atMs: 4_000_000_000_000 }] },
+  ],
+  updates: [
+    {
+      stage: 'guests',
+      ...assessInventoryRow(buildGuestRow(100, 'web', { reading: buildReading({ updates: [buildUpdate()] }) }), inventoryNowMs),
+    },
   ],
 };
 

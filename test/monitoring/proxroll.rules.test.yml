@@ -229,3 +229,40 @@ tests:
               summary: Security updates for pve3 of homelab have been waiting for 8d 0h 0m 0s
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
               description: 'On the node where proxroll runs: proxroll why-not pve3'
+  - name: unknown updates, old security updates of a guest and ended support must name the machine
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x9000' }
+      - { series: 'proxroll_update_status{cluster="homelab",stage="pve",machine="pve1",status="up-to-date"}', values: '1x2400' }
+      - { series: 'proxroll_update_status{cluster="homelab",stage="machines",machine="nas",status="stale"}', values: '1x2400' }
+      - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '0x2400' }
+      - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2"}', values: '0x2400' }
+      - { series: 'proxroll_support_end_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2"}', values: '604800x2400' }
+    alert_rule_test:
+      - { alertname: ProxrollUpdatesUnknown, eval_time: 23h }
+      - { alertname: ProxrollMachineSecurityPending, eval_time: 6d }
+      - { alertname: ProxrollOutOfSupport, eval_time: 6d }
+      - alertname: ProxrollUpdatesUnknown
+        eval_time: 25h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: machines, machine: nas, status: stale }
+            exp_annotations:
+              summary: The pending updates of nas of homelab are unknown
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#packages
+              description: 'It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+      - alertname: ProxrollMachineSecurityPending
+        eval_time: 8d
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: machines, machine: nas }
+            exp_annotations:
+              summary: Security updates for nas of homelab have been waiting for 8d 0h 0m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'On the node where proxroll runs: proxroll updates'
+      - alertname: ProxrollOutOfSupport
+        eval_time: 8d
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: pve, machine: pve2 }
+            exp_annotations:
+              summary: pve2 of homelab runs a release that no longer gets security updates
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#end-of-support
+              description: 'Upgrade it to a supported release. On the node where proxroll runs: proxroll updates'

@@ -8,6 +8,7 @@ export function simulateStat(process: SimProcess): number {
   const [, option, format, ...paths] = process.argv;
   if (option !== '-c' || format === undefined) return process.fail(1, `stat: unrecognized option '${option ?? ''}'`);
   if (format === '%A' && paths[0] === '/etc/pve/local') return printLocalLinkMode(process);
+  if (format === '%Y' && paths[0] === '/var/lib/apt/lists/partial') return printLastAptUpdateTime(process);
   let exitCode = 0;
   for (const path of paths) {
     const made = path.startsWith('/etc/pve/') ? process.world.pmxcfs.made.get(path.slice('/etc/pve/'.length)) : undefined;
@@ -43,5 +44,11 @@ function printLocalLinkMode(process: SimProcess): number {
   const { world, node } = process;
   if (!world.pmxcfs.mounted(node)) return process.fail(1, "stat: cannot statx '/etc/pve/local': No such file or directory");
   process.out(world.corosync.quorate(node) ? 'lrwxr-xr-x' : 'lr-xr-xr-x');
+  return 0;
+}
+
+/** The package lists of a simulated host always count as just refreshed. */
+function printLastAptUpdateTime(process: SimProcess): number {
+  process.out(`${Math.floor(process.world.timers.now() / 1000)}`);
   return 0;
 }

@@ -21,6 +21,7 @@ import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '.
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import { restrictRuntimeToStages, listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
+import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
@@ -41,6 +42,7 @@ import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { createStoredRunActions } from './stored-run-actions.ts';
 import { createHoldActions } from './hold-actions.ts';
+import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
 
@@ -54,19 +56,20 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
     ...createHoldActions(runtime, localShell, caller),
+    ...createInventoryActions(runtime, isServiceActive),
     ...createMetricsActions(runtime, isServiceActive, dependencies),
     setServiceStatus,
     check: async () => {
       const clusterState = await discoverCluster(runtime);
       const { nodes } = runtime.stages;
-      return {
+      return flagStalePackageLists(runtime, {
         snapshot: clusterState,
         findings: [
           ...(await listClusterHoldFindings(runtime)),
           ...nodes.check(clusterState, runtime.config, await buildPreflightCheckScope(runtime, [])),
         ],
         plan: nodes.plan(clusterState, runtime.config, []),
-      };
+      });
     },
     plan: async ({ nodes, onRefresh }) => {
       const planned = await discoverClusterAndBuildPlan(withoutMaintenanceWindows(runtime), nodes, onRefresh);

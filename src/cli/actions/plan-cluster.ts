@@ -10,6 +10,7 @@ import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
+import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-conditions.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
@@ -63,7 +64,7 @@ export async function discoverClusterAndBuildPlan(
   const holdFindings = await listClusterHoldFindings(runtime);
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
-    return { snapshot: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) };
+    return flagStalePackageLists(runtime, { snapshot: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) });
   const refreshFindings = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
   const clusterState = await discoverCluster(runtime);
   return {

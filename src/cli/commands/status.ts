@@ -3,6 +3,8 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatHoldStatus } from '../../model/cluster/hold.ts';
 import { formatLastRunStartAttempt } from '../../report/status/last-start.ts';
 import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
+import { buildInventorySummaryJson } from '../../report/updates/json.ts';
+import { formatInventorySummary } from '../../report/updates/overview.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { getFinishedRunExitCode } from '../run-outcome.ts';
@@ -28,14 +30,19 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
       const nextRun = await describeNextScheduledRun(session);
+      const inventory = await actions.readInventory();
+      const updates = buildInventorySummaryJson(inventory, clock.now());
       const notes = [
         ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
+        // During a run the inventory is out of date, and the run's progress says more.
+        ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions())]),
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : { ...newest, cancelling: undefined };
       if (state === undefined) {
-        if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }) });
+        if (json)
+          return session.printJson({ phase: 'none', holds, updates, ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }) });
         session.print('There has been no run on this node yet. Preview a run: proxroll plan');
         notes.forEach((note) => session.print(note));
         return printNextScheduledRun(session, nextRun);
@@ -47,6 +54,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           ...buildRunStatusJson(state, clock.now(), earlier),
           carried: isServiceActive,
           holds,
+          updates,
           ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }),
         });
       else {

@@ -64,6 +64,7 @@ const rowSchema = z.object({
     })
     .exactOptional(),
   readError: text.exactOptional(),
+  lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: z.array(z.number()),

@@ -1,8 +1,12 @@
 /**
- * Stores when each machine was last patched and how long its updates have been pending. Both the metrics and the guest list use this data.
+ * Stores when each machine was last patched and how long its updates have been pending. The metrics and the inventory use this data.
  */
 import { z } from 'zod';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StateStore } from '../../ports/store.ts';
+import type { RunState } from './run-state.ts';
+import { listRuns, readRun } from './stored-runs.ts';
 
 const nodeHistorySchema = z.object({
   rebootDueSinceMs: z.number().optional(),
@@ -49,4 +53,42 @@ export async function readMetricsHistory(store: StateStore): Promise<MetricsHist
  */
 export async function writeMetricsHistory(store: StateStore, history: MetricsHistory): Promise<void> {
   await store.write(historyPath, `${JSON.stringify(history)}\n`);
+}
+
+/** Records when each machine was patched and when a run last succeeded. */
+export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
+  const nodes = { ...before.nodes };
+  const machines = { ...before.machines };
+  for (const { node, stage, atMs, packages, rebooted, left, failed = false, hasOutdatedCeph } of state.nodesDone) {
+    if (stage !== undefined) {
+      const { atMs: lastAtMs = 0, patchedAtMs } = machines[node] ?? {};
+      if (atMs > lastAtMs) machines[node] = { stage, atMs, failed, ...omitUndefined({ patchedAtMs: failed ? patchedAtMs : atMs }) };
+      continue;
+    }
+    const { publishedAtMs, ...known } = nodes[node] ?? {};
+    if ((packages === 0 && !rebooted) || hasOutdatedCeph === true || atMs < (known.patchedAtMs ?? 0)) continue;
+    // A security fix does not count as applied while it still needs a reboot.
+    const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
+    nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
+  }
+  const isSuccess =
+    state.phase === 'finished' && !hasRunFailuresOrHealthProblems(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
+  const success = isSuccess && state.lastAtMs > (before.lastSuccessMs ?? 0) ? { lastSuccessMs: state.lastAtMs } : {};
+  return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
+}
+
+/** Reads the history and adds the most recent runs to it, because a run updates the stored history only if metrics are exported. */
+export async function readHistoryWithRecentRuns(
+  store: StateStore,
+  maxRuns = 20,
+): Promise<{ readonly history: MetricsHistory; readonly lastRun?: RunState }> {
+  let history = await readMetricsHistory(store);
+  let lastRun: RunState | undefined;
+  for (const run of (await listRuns(store)).slice(-maxRuns)) {
+    const read = await readRun(store, run);
+    if (!read.readable) continue;
+    lastRun = read.state;
+    history = addRunToMetricsHistory(history, read.state);
+  }
+  return { history, ...omitUndefined({ lastRun }) };
 }

@@ -46,7 +46,7 @@ async function refreshOneMachine(
   severity: Finding['severity'],
   { ports }: Runtime,
 ): Promise<readonly Finding[]> {
-  const result = await tryQuery({ shell: ports.shell, host: on }, refreshQuery(refresh));
+  const result = await tryQuery({ shell: ports.shell, host: on }, packageListRefreshQuery(refresh));
   const failure = result.known ? result.value : { seen: result.why, passes: true };
   if (failure === undefined) return [];
   return [
@@ -61,7 +61,8 @@ async function refreshOneMachine(
   ];
 }
 
-function refreshQuery(argv: Argv): Query<{ readonly seen: string; readonly passes: boolean } | undefined> {
+/** Runs the command that refreshes a machine's package lists. Its result describes the failure, and is `undefined` on success. */
+export function packageListRefreshQuery(argv: Argv): Query<{ readonly seen: string; readonly passes: boolean } | undefined> {
   return {
     command: mutatingCommand(commandTimeoutsMs.listsRefresh, ...argv),
     parse: (answer) =>

@@ -30,10 +30,17 @@ export interface InventoryRow {
   readonly reading?: UpdateReading;
   /** Why the latest refresh could not, or did not, inspect the machine. If it is set, `reading` is only the last known state. */
   readonly readError?: string;
+  readonly lastListRefresh?: PackageListRefreshAttempt;
   readonly lastPatchedAtMs?: number;
   /** Why the next run will skip the machine. It is missing if the next run will include it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
   readonly cveFixes: readonly CveFix[];
+}
+
+/** An attempt by proxroll to refresh a machine's package lists. It is recorded because package managers do not record their failures. */
+export interface PackageListRefreshAttempt {
+  readonly atMs: number;
+  readonly error?: string;
 }
 
 export interface Release {

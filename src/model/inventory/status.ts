@@ -151,7 +151,12 @@ export function explainStalePackageLists(fetchedAtMs: UpdateReading['listsFetche
 
 /** @param supportEndsOn - The last supported day, as `YYYY-MM-DD`. */
 export function hasSupportEnded(supportEndsOn: string | undefined, nowMs: number): boolean {
-  return supportEndsOn !== undefined && nowMs >= Date.parse(supportEndsOn) + dayMs;
+  return supportEndsOn !== undefined && nowMs >= getSupportEndMs(supportEndsOn);
+}
+
+/** Returns the end of the last supported day in UTC. */
+export function getSupportEndMs(supportEndsOn: string): number {
+  return Date.parse(supportEndsOn) + dayMs;
 }
 
 function isRecent(atMs: number, nowMs: number): boolean {

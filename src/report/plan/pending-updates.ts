@@ -16,7 +16,7 @@ import { formatTable } from '../terminal/table.ts';
 export function formatGuestUpdateTable(guests: readonly GuestListRow[], options: TextOutputOptions): string {
   if (guests.length === 0) return 'No matching guests.\n';
   const { width } = options;
-  const columns = ['guest', 'node', 'system', 'pending', 'patched', 'last patched'].map((title) => ({ title }));
+  const columns = ['guest', 'node', 'system', 'pending', 'enrolled', 'last patched'].map((title) => ({ title }));
   const rows = guests.map((guest) => ({
     cells: [
       formatGuestTitle(guest),
@@ -30,9 +30,13 @@ export function formatGuestUpdateTable(guests: readonly GuestListRow[], options:
   const unpatchable = guests.flatMap((guest) =>
     guest.why === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, formatReasonWithFix(guest.why, guest.lift), width),
   );
+  const staleLists = guests.flatMap((guest) =>
+    guest.stale === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, guest.stale, width),
+  );
   const unconfigured = guests.filter(({ named, why }) => !named && why === undefined);
   return [
     ...formatTable(columns, rows, width),
+    ...(staleLists.length === 0 ? [] : ['', 'These may have more updates than are shown:', ...staleLists]),
     ...(unpatchable.length === 0 ? [] : ['', 'These cannot be patched yet:', ...unpatchable]),
     ...formatConfigSnippet('patch', ['guests:', '  patch:'], unconfigured.map(formatGuestConfigLine), options),
     '',
@@ -53,9 +57,12 @@ function formatReasonWithFix(why: string, lift = ''): string {
   return `${why}${lift === '' ? '' : `; next: ${lift}`}`;
 }
 
-function formatPendingUpdates({ pending, security = 0, restartDue }: GuestListRow): string {
-  if (pending === undefined) return '-';
-  return [`${pending}${security === 0 ? '' : `, ${security} security`}`, ...(restartDue === true ? ['restart due'] : [])].join(', ');
+function formatPendingUpdates({ pending, security = 0, restartDue, stale }: GuestListRow): string {
+  return [
+    pending === undefined ? 'unknown' : `${pending}${stale === undefined ? '' : ' or more'}`,
+    ...(security === 0 ? [] : [`${security} security`]),
+    ...(restartDue === true ? ['restart due'] : []),
+  ].join(', ');
 }
 
 /** Quotes the guest's name if YAML would read it as something other than a string, such as `no`. */

@@ -70,10 +70,15 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
         ]),
     ...(upToDate === '' && !isEmptyPlan(plan)
       ? []
-      : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? 'nothing to do' : upToDate)}.`, width)),
+      : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? describeEmptyPlan(plan) : upToDate)}.`, width)),
     ...(moves.length === 0 ? [] : [colourize('bold', 'moves'), ...moves.flatMap((sentence) => wrapWithIndent('  ', sentence, width))]),
     '',
   ].join('\n');
+}
+
+/** A machine that is skipped may have pending updates, so an empty plan is an all-clear only if none is skipped. */
+function describeEmptyPlan({ left }: Plan): string {
+  return left.every(isSkippedAsUpToDate) ? 'nothing to do' : 'nothing is planned';
 }
 
 /** Describes in words what a run will do to one machine and its guests. */
@@ -194,7 +199,7 @@ function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
  * any.
  */
 export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]): string {
-  if (isEmptyPlan(plan)) return 'nothing to do';
+  if (isEmptyPlan(plan)) return describeEmptyPlan(plan);
   const { tracks, machines = [] } = plan;
   const packages = [...tracks, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
   const reboots = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).length;

@@ -1,13 +1,18 @@
 /** Lists the guests of the cluster with their pending updates, without changing anything. */
+import { readPackageListsFetchedAtMs } from '../../clients/apt/package-lists.ts';
+import { readInventory } from '../../engine/inventory/inventory-file.ts';
+import { resolvePackageListTime } from '../../model/inventory/merge.ts';
+import { explainStalePackageLists } from '../../model/inventory/status.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
-import { guestToMachine } from '../os-patching/machine.ts';
+import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine.ts';
 import { getNotRunningSkipReason } from './select-guests.ts';
-import { readMetricsHistory } from '../../engine/journal/metrics-history.ts';
+import { readHistoryWithRecentRuns } from '../../engine/journal/metrics-history.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
 export async function listGuestUpdateStatuses(
@@ -17,11 +22,15 @@ export async function listGuestUpdateStatuses(
 ): Promise<readonly GuestListRow[]> {
   const all = cluster.guests.known ? cluster.guests.value : [];
   const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));
-  const { machines = {} } = await readMetricsHistory(runtime.ports.store);
+  const { store, shell, clock } = runtime.ports;
+  const { machines = {} } = (await readHistoryWithRecentRuns(store)).history;
+  const inventory = await readInventory(store);
+  const storedRows = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row]) : []);
   return Promise.all(
     wanted.map(async (guest): Promise<GuestListRow> => {
       const { vmid, kind, name, node } = guest;
-      const patchedAtMs = machines[formatGuestTitle(guest)]?.patchedAtMs;
+      const stored = storedRows.get(formatGuestTitle(guest));
+      const patchedAtMs = machines[formatGuestTitle(guest)]?.patchedAtMs ?? stored?.lastPatchedAtMs;
       const listed = {
         vmid,
         kind,
@@ -32,15 +41,22 @@ export async function listGuestUpdateStatuses(
       };
       const down = getNotRunningSkipReason(guest);
       if (down !== undefined) return { ...listed, ...down };
-      const inspection = await inspectMachineOrSkip(guestToMachine(guest, runtime.config), cluster, runtime);
-      const system = inspection.system === undefined ? {} : { system: inspection.system.name };
-      const { packages: pending, ...due } = (inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due) ?? {};
-      return {
+      const machine = guestToMachine(guest, runtime.config);
+      const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
+      const row = {
         ...listed,
-        ...system,
-        ...(pending === undefined ? {} : { pending, ...due }),
+        ...(inspection.system === undefined ? {} : { system: inspection.system.name }),
         ...(inspection.kind === 'patchable' ? {} : inspection.reason),
       };
+      const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
+      if (due === undefined) return row;
+      const { packages: pending, security, restartDue } = due;
+      const hostShell = { shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
+      const reported = inspection.system?.family.includes('debian') === true ? await readPackageListsFetchedAtMs(hostShell) : undefined;
+      const stale = explainStalePackageLists(resolvePackageListTime(reported, stored?.lastListRefresh), clock.now());
+      // Stale lists can prove that updates are pending, but not that there are none.
+      const keepIfProven = (count: number | undefined) => (stale !== undefined && count === 0 ? undefined : count);
+      return { ...row, ...omitUndefined({ pending: keepIfProven(pending), security: keepIfProven(security), restartDue, stale }) };
     }),
   );
 }

@@ -12,7 +12,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
-import { summarizePendingUpdates, inspectMachine, type MachineInspection } from './inspect-machine.ts';
+import { inspectMachine, type MachineInspection } from './inspect-machine.ts';
 import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from './machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
 import { readRestartReasons } from './restart-due.ts';
@@ -21,12 +21,7 @@ import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { buildMachineFinalHealthProbe } from './verification/recovery-target.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
-import {
-  sortMachinesInPatchOrder,
-  isHaManagedContainer,
-  planMachinePatching,
-  type StageSpecificPatchStepsByPhase,
-} from './plan-machine.ts';
+import { sortMachinesInPatchOrder, planMachinePatching, type StageSpecificPatchStepsByPhase } from './plan-machine.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -112,12 +107,6 @@ export function createOsPatchingStage(
       const { machines, left } = select(config, cluster);
       return cluster.guests.known ? [...machines.map(({ title }) => title), ...left.map(({ subject }) => subject)] : undefined;
     },
-    readPatchStatus: async (runtime, cluster) =>
-      (await inspectMachines(select(runtime.config, cluster).machines, cluster, runtime)).flatMap(({ machine, inspection }) => {
-        const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
-        const restartLeft = inspection.kind === 'skipped' || machine.settings.reboot === 'never' || isHaManagedContainer(machine);
-        return due === undefined ? [] : [{ machine: machine.title, stage: name, ...due, restartLeft }];
-      }),
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
     undo: (step, failure, context) => planGuestRollback(step, failure, context, steps),
     recoveryTarget: buildMachineFinalHealthProbe,
@@ -127,7 +116,11 @@ export function createOsPatchingStage(
 }
 
 /** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
-function skipGuestsWithoutBackup({ machines, left }: MachinePatchSelection, config: Config, cluster: ClusterState): MachinePatchSelection {
+export function skipGuestsWithoutBackup(
+  { machines, left }: MachinePatchSelection,
+  config: Config,
+  cluster: ClusterState,
+): MachinePatchSelection {
   const maxAgeMs = getMaxBackupAgeMs(config);
   if (maxAgeMs === undefined) return { machines, left };
   const judge = createBackupChecker(cluster, config);

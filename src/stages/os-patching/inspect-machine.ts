@@ -44,7 +44,6 @@ import { findActiveHold, formatHoldSummary } from '../../model/cluster/hold.ts';
 import {
   selectSecurityUpdates,
   countSecurityUpdates,
-  emptyPackageSet,
   type PackageSet,
   findUnexpectedPackageRemovals,
 } from '../../model/packages/package-set.ts';
@@ -90,9 +89,22 @@ export type MachineInspection =
       readonly lacksAgent: boolean;
       /** True if unattended-upgrades also installs packages on this machine. */
       readonly isUnattended: boolean;
+      readonly observed: ObservedUpdates;
     }
   /** The machine is skipped. `system` is set if the machine was reachable, and `due` is set if its pending updates could be counted. */
-  | { readonly kind: 'skipped'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
+  | {
+      readonly kind: 'skipped';
+      readonly system?: OsRelease;
+      readonly reason: SkipReason;
+      readonly due?: PendingUpdateSummary;
+      readonly observed?: ObservedUpdates;
+    };
+
+/** What is pending on a machine, regardless of what the configuration selects and of whether the machine can be patched now. */
+export interface ObservedUpdates {
+  readonly available: PackageSet;
+  readonly restart: readonly string[];
+}
 
 export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
 
@@ -166,7 +178,7 @@ async function inspectReachableMachine(
       'patch the machine manually, or set upgrade: full',
       system,
     );
-  const { listeners, addresses, settings, available, runsSystemd, marks: _, ...required } = results;
+  const { listeners, addresses, settings, runsSystemd, marks: _, ...required } = results;
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
     return skipMachine('the machine does not run systemd, which proxroll requires for upgrades', noSystemdFix, system);
   const facts = combineQueryResults(
@@ -186,14 +198,15 @@ async function inspectReachableMachine(
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
     return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
-  const { pending, kernels } = facts.value;
+  const { pending, available, kernels } = facts.value;
   const restart = listDueRestartReasons(facts.value, guest?.kind);
   // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
   // security`, the selection may include packages from the next release without including the package that carries the release number.
-  const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
+  const offered = [...pending.changes, ...available.changes];
+  const observed = { available, restart };
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
-  if (reason !== undefined) return { kind: 'skipped', system, reason, due: summarizePendingUpdates({ pending, restart }) };
+  if (reason !== undefined) return { kind: 'skipped', system, reason, due: summarizePendingUpdates({ pending, restart }), observed };
   const listening = valueOrDefault(listeners, []).map((listener) => listener.place);
   const address = host.ssh?.address;
   const knownAddresses = [...new Set([...(address === undefined ? [] : [address]), ...valueOrDefault(addresses, [])])];
@@ -204,6 +217,7 @@ async function inspectReachableMachine(
     tool: nonApt?.tool ?? 'apt',
     pending,
     restart,
+    observed,
     kernels,
     identity,
     ports: listening,
@@ -350,5 +364,5 @@ async function queryNonAptPackages(system: NonAptDistribution, host: Host, { por
       [],
     );
   });
-  return { pending: wanted, changed, kernels, fileSystems, audit: knownValue(''), rebootRequiredBy: knownValue([]) };
+  return { pending: wanted, available: pending, changed, kernels, fileSystems, audit: knownValue(''), rebootRequiredBy: knownValue([]) };
 }

@@ -183,6 +183,10 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     fix: 'Run `apt-get -s dist-upgrade` on the node to see the details. List packages that may be removed in `allow_removals`.',
     more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error.",
   },
+  'end-of-support': {
+    means: 'The node runs a release of Proxmox VE that no longer gets security updates. This never blocks a run.',
+    fix: 'Upgrade the cluster to the next major release by hand. proxroll does not do release upgrades.',
+  },
   'apt-holds': {
     means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',
     fix: 'Run `apt-mark unhold NAME` if the package should be updated.',

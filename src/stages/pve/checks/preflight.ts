@@ -11,6 +11,7 @@ import { checkCeph } from './cluster/ceph.ts';
 import { checkConfiguredNodesAndGuestsExist } from './cluster/config-names.ts';
 import { checkAptCacheSpace, checkBootPartitionSpace, checkRootFileSystemSpace } from './nodes/disk-space.ts';
 import { checkAptHolds, checkDpkgDatabaseConsistent, checkUnattendedUpgrades } from './nodes/dpkg.ts';
+import { checkEndOfSupport } from './nodes/end-of-support.ts';
 import { checkGuestsCanMigrate } from './guests/migration.ts';
 import { checkGuestPolicy } from './guests/policy.ts';
 import { checkGuestLocks, checkGuestsCanBeMovedOrStopped } from './guests/state.ts';
@@ -43,6 +44,7 @@ export const preflightChecks = [
   ['ssh', checkSshAccess],
   ['hold', checkNodeHoldFiles],
   ['versions', checkPveVersions],
+  ['end-of-support', checkEndOfSupport],
   ['clocks', checkNodeClocksInSync],
   ['ha', checkHaManagerHealth],
   ['ceph', checkCeph],

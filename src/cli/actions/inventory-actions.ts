@@ -1,0 +1,42 @@
+/** Implements the CLI actions that read and refresh the inventory. */
+import { readInventory, writeInventory } from '../../engine/inventory/inventory-file.ts';
+import { JournalDamagedError } from '../../engine/journal/journal.ts';
+import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
+import { readApproval } from '../../engine/planning/approval.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { collectInventory } from '../../inventory/refresh.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import type { CliActions } from '../interfaces.ts';
+
+export function createInventoryActions(
+  runtime: Runtime,
+  isServiceActive: () => Promise<boolean>,
+): Pick<CliActions, 'readInventory' | 'refreshInventory'> {
+  const { store } = runtime.ports;
+  return {
+    readInventory: () => readInventory(store),
+    refreshInventory: async () => {
+      if (await isServiceActive())
+        return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';
+      const cluster = await discoverCluster(runtime);
+      const reason = await findReasonToKeepPackageLists(store, cluster);
+      const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined });
+      await writeInventory(store, inventory);
+      return reason && `the package lists were not refreshed, because ${reason}`;
+    },
+  };
+}
+
+/** Newer package lists would change what a run installs, so they are not fetched while a plan is approved or being executed. */
+async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
+  if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';
+  if ((await readApproval(store)) !== undefined) return 'newer ones could invalidate the approved plan';
+  try {
+    return (await findUnfinishedRun(store)) === undefined ? undefined : 'a run is unfinished; see: proxroll status';
+  } catch (error) {
+    if (!(error instanceof JournalDamagedError)) throw error;
+    return 'a run with a damaged journal may be unfinished; see: proxroll status';
+  }
+}

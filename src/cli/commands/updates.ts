@@ -1,0 +1,66 @@
+import { InvalidArgumentError, type Command } from 'commander';
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import { matchesMachineName, searchInventoryForCve } from '../../model/inventory/search.ts';
+import { assessInventory } from '../../model/inventory/status.ts';
+import { formatCveSearch, formatMachineUpdates } from '../../report/updates/details.ts';
+import { buildInventoryJson, buildUnknownInventoryJson } from '../../report/updates/json.ts';
+import { formatInventoryOverview, formatInventorySummary } from '../../report/updates/overview.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+interface UpdatesOptions {
+  readonly cve?: string;
+  readonly refresh?: true;
+  readonly json?: true;
+}
+
+export function addUpdatesCommand(program: Command, session: CliSession): void {
+  program
+    .command('updates')
+    .description('show the pending updates of every node, guest and machine, worst first')
+    .argument('[name]', 'list the packages of this node, guest (name or VMID) or machine')
+    .option('--cve <id>', 'show which machines have an update that names this CVE', parseCveOption)
+    .option('--refresh', 'refresh the package lists and inspect the machines first')
+    .option('--json', 'print the result as JSON')
+    .action(async (name: string | undefined, { cve, refresh, json }: UpdatesOptions) => {
+      const actions = await (refresh ? session.connect() : session.connectForRecords());
+      if (refresh) {
+        session.printNotice('Checking the machines for updates …');
+        const limitation = await actions.refreshInventory();
+        if (limitation !== undefined) session.printNotice(`proxroll: ${limitation}`);
+      }
+      const stored = await actions.readInventory();
+      const nowMs = session.environment.clock.now();
+      const options = session.textOptions();
+      if (!stored.known)
+        return json
+          ? session.printJson(buildUnknownInventoryJson(stored.why))
+          : session.print(formatInventorySummary(stored, nowMs, options));
+
+      const inventory = name === undefined ? stored.value : selectMachines(stored.value, name);
+      const assessment = assessInventory(inventory, nowMs);
+      if (cve !== undefined) {
+        const search = searchInventoryForCve(assessment.rows, cve);
+        return json ? session.printJson(search) : session.print(formatCveSearch(search, options));
+      }
+      if (json) return session.printJson(buildInventoryJson(inventory, assessment, name !== undefined));
+      if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, nowMs, options));
+      session.print(assessment.rows.map((row) => formatMachineUpdates(row, options)).join('\n'));
+    });
+}
+
+/** Keeps the rows with this name. There may be several, because the names of guests need not be unique. */
+function selectMachines(inventory: Inventory, name: string): Inventory {
+  const rows = inventory.rows.filter((row) => matchesMachineName(row, name));
+  if (rows.length > 0) return { ...inventory, rows };
+  throw new CommandRefusedError(
+    `the inventory has no node, guest or machine named ${name}`,
+    '',
+    'list them with: proxroll updates; if the machine is new, add --refresh',
+  );
+}
+
+function parseCveOption(text: string): string {
+  if (!/^CVE-\d{4}-\d{4,19}$/i.test(text)) throw new InvalidArgumentError('It must be a CVE id, such as CVE-2024-3094.');
+  return text.toUpperCase();
+}

@@ -1,0 +1,174 @@
+/** Inspects one node, guest or machine and fills in its inventory row. */
+import { aptUpdateArgv, heldPackagesQuery } from '../clients/apt/apt-get.ts';
+import { installedPackagesQuery } from '../clients/apt/dpkg.ts';
+import { getPackageListsFetchedAtMs, lastAptUpdateTimeQuery, packageListAgeQueries } from '../clients/apt/package-lists.ts';
+import { readPackageState } from '../clients/apt/package-state.ts';
+import type { HostShell } from '../clients/core/command.ts';
+import { runQueries, tryQuery } from '../clients/core/query.ts';
+import { osVersionQuery } from '../clients/linux/support-dates.ts';
+import { backupServerPackage } from '../clients/proxmox/backup-server.ts';
+import type { Config } from '../config/schema.ts';
+import { packageListRefreshQuery } from '../engine/planning/refresh-package-lists.ts';
+import type { Runtime } from '../engine/runtime.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import { findOsSupportEnd, findProxmoxSupportEnd, type SupportEndDates } from '../model/inventory/end-of-support.ts';
+import type { InventoryRow, PackageListRefreshAttempt, Release, UpdateReading } from '../model/inventory/inventory.ts';
+import { classifyUpdate, resolvePackageListTime } from '../model/inventory/merge.ts';
+import type { MachinePatchStatus } from '../model/metrics.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { selectSecurityUpdates, type PackageSet } from '../model/packages/package-set.ts';
+import { combineQueryResults, knownValue, mapQueryResult, unknownValue, valueOrDefault } from '../model/query-result.ts';
+import type { Argv } from '../ports/shell.ts';
+import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
+import { summarizePendingUpdates, type MachineInspection } from '../stages/os-patching/inspect-machine.ts';
+import { applianceProductsByMachineKind, getEffectiveMachineConfig, type MachineToPatch } from '../stages/os-patching/machine.ts';
+import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
+import { isHaManagedContainer } from '../stages/os-patching/plan-machine.ts';
+import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
+import { addSkipReason, type InventoryTarget } from './targets.ts';
+
+export interface InspectionContext {
+  readonly runtime: Runtime;
+  readonly cluster: ClusterState;
+  readonly distroInfo: SupportEndDates;
+  /** If true, the package lists are refreshed first. */
+  readonly fetchLists: boolean;
+}
+
+export interface InspectedTarget {
+  readonly row: InventoryRow;
+  /** The summary for the metrics of a guest or machine. It covers only the updates that the configuration selects. */
+  readonly patchStatus?: Omit<MachinePatchStatus, 'stage'> | undefined;
+}
+
+/** @throws ShellError if the machine stops responding during the inspection. */
+export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InspectedTarget> {
+  if (target.kind === 'listed-only') return { row: target.row };
+  return target.kind === 'node' ? { row: await inspectNode(target, context) } : inspectGuestOrMachine(target, context);
+}
+
+async function inspectNode(
+  { row: listed, host, node }: Extract<InventoryTarget, { kind: 'node' }>,
+  { runtime, fetchLists }: InspectionContext,
+): Promise<InventoryRow> {
+  if (!node.host.answered) return { ...listed, readError: `it does not answer: ${node.host.why}` };
+  const { facts } = node.host;
+  const hostShell = { shell: runtime.ports.shell, host };
+  const release = valueOrDefault(
+    mapQueryResult(facts.pveVersion, (version) => buildProxmoxRelease('Proxmox VE', version)),
+    undefined,
+  );
+  const row = { ...(fetchLists ? await refreshLists(listed, hostShell, aptUpdateArgv(), runtime) : listed), ...omitUndefined({ release }) };
+  // The node's facts list only the selected updates. All updates are in the cache that the discovery of the cluster has filled.
+  const [{ pending, aptHolds, fetched }, { updatedAtMs }] = await Promise.all([
+    readPackageState(hostShell),
+    runQueries(hostShell, { updatedAtMs: lastAptUpdateTimeQuery }),
+  ]);
+  if (!pending.known) return { ...row, readError: `cannot read its pending updates: ${pending.why}` };
+  const reasons = listCurrentRebootReasons(facts);
+  const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
+  const reading: UpdateReading = {
+    ...describePackages(pending.value, runtime.config, runtime.ports.clock.now()),
+    listsFetchedAtMs: resolvePackageListTime(getPackageListsFetchedAtMs({ fetched, updatedAtMs }), row.lastListRefresh),
+    heldPackages: valueOrDefault(aptHolds, []),
+    restartReasons:
+      reasons.length > 0
+        ? knownValue(reasons)
+        : mapQueryResult(combineQueryResults({ kernel, rebootRequired, changedSinceBoot }), () => []),
+  };
+  return { ...row, reading };
+}
+
+async function inspectGuestOrMachine(
+  target: Extract<InventoryTarget, { kind: 'machine' }>,
+  context: InspectionContext,
+): Promise<InspectedTarget> {
+  const { runtime, cluster, fetchLists } = context;
+  const { machine, host } = target;
+  const hostShell = { shell: runtime.ports.shell, host };
+  const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
+  const { system, observed } = inspection;
+  const nonApt = nonAptDistributions.find(({ family }) => system?.family.includes(family));
+  // Only the inspection shows whether this is a system whose package manager proxroll may use, so it comes first and is then repeated.
+  if (fetchLists && observed !== undefined) {
+    const refreshed = await refreshLists(target.row, hostShell, nonApt?.refreshArgv ?? aptUpdateArgv(), runtime);
+    return inspectGuestOrMachine({ ...target, row: refreshed }, { ...context, fetchLists: false });
+  }
+
+  const skipReason = inspection.kind === 'skipped' ? inspection.reason : undefined;
+  const release = system && (await readRelease(machine, system.name, hostShell, context.distroInfo));
+  const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }) };
+  const patchStatus = buildPatchStatus(machine, inspection, row);
+  const nowMs = runtime.ports.clock.now();
+  if (observed === undefined) {
+    const count = patchStatus?.packages;
+    const countOnly = count === undefined ? {} : { reading: buildCountOnlyReading(count, nowMs) };
+    return { patchStatus, row: { ...row, ...countOnly, readError: skipReason?.why ?? 'cannot read its pending updates' } };
+  }
+
+  const apt = nonApt === undefined ? await runQueries(hostShell, { ...packageListAgeQueries, held: heldPackagesQuery }) : undefined;
+  const reading: UpdateReading = {
+    ...describePackages(observed.available, getEffectiveMachineConfig(machine, runtime.config), nowMs, nonApt?.marksSecurityUpdates),
+    listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
+    heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),
+    restartReasons: knownValue(observed.restart),
+  };
+  return { patchStatus, row: { ...row, reading } };
+}
+
+function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {
+  const unknown = unknownValue('proxroll can only count the updates of this system');
+  return { readAtMs, unnamedUpdates, updates: [], keptBack: [], heldPackages: [], listsFetchedAtMs: unknown, restartReasons: unknown };
+}
+
+function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection, row: InventoryRow): InspectedTarget['patchStatus'] {
+  const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
+  const restartLeft = row.skipReason !== undefined || machine.settings.reboot === 'never' || isHaManagedContainer(machine);
+  return due && { machine: machine.title, ...due, restartLeft };
+}
+
+/** Refreshes the package lists and records the attempt in the row. If another process holds the lock, the lists are left to it. */
+async function refreshLists(row: InventoryRow, hostShell: HostShell, argv: Argv, { ports }: Runtime): Promise<InventoryRow> {
+  const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
+  if (result.known && result.value?.passes === true) return row;
+  const error = result.known ? result.value?.seen : result.why;
+  const lastListRefresh: PackageListRefreshAttempt = { atMs: ports.clock.now(), ...omitUndefined({ error }) };
+  return { ...row, lastListRefresh };
+}
+
+function describePackages(
+  available: PackageSet,
+  { upgrade, upgrade_also }: Config,
+  nowMs: number,
+  marksSecurityUpdates?: boolean,
+): Pick<UpdateReading, 'readAtMs' | 'updates' | 'keptBack'> {
+  const selected = upgrade === 'security' ? new Set(selectSecurityUpdates(available, upgrade_also)) : undefined;
+  const updates = available.changes.map((change) => {
+    const { name, from, to } = change;
+    // A new package is never selected by name, because it is installed only as a dependency.
+    const isSkipped = upgrade === 'none' || (selected !== undefined && from !== undefined && !selected.has(`${name}=${to}`));
+    return {
+      name,
+      ...omitUndefined({ from }),
+      to,
+      class: classifyUpdate(change, marksSecurityUpdates),
+      firstSeenAtMs: nowMs,
+      ...(isSkipped ? { skippedByConfig: true as const } : {}),
+    };
+  });
+  return { readAtMs: nowMs, updates, keptBack: available.keptBack };
+}
+
+/** The support of a Proxmox Backup Server ends long before that of the Debian release beneath it, so the product's date counts. */
+async function readRelease(machine: MachineToPatch, name: string, hostShell: HostShell, distroInfo: SupportEndDates): Promise<Release> {
+  if (machine.product === applianceProductsByMachineKind.pbs) {
+    const version = valueOrDefault(await tryQuery(hostShell, installedPackagesQuery), undefined)?.[backupServerPackage];
+    return version === undefined ? { name } : buildProxmoxRelease('Proxmox Backup Server', version);
+  }
+  const version = await tryQuery(hostShell, osVersionQuery);
+  return { name, ...omitUndefined({ supportEndsOn: version.known ? findOsSupportEnd(version.value, distroInfo) : undefined }) };
+}
+
+function buildProxmoxRelease(product: Parameters<typeof findProxmoxSupportEnd>[0], version: string): Release {
+  return { name: `${product} ${version}`, ...omitUndefined({ supportEndsOn: findProxmoxSupportEnd(product, version) }) };
+}

@@ -1,0 +1,123 @@
+/** Refreshes the inventory: inspects every enrolled machine and merges the results with what was stored. */
+import { runQueryList } from '../clients/core/query.ts';
+import { distroInfoQuery } from '../clients/linux/support-dates.ts';
+import { findMachineConfigByVmid } from '../config/machine-settings.ts';
+import { readInventory } from '../engine/inventory/inventory-file.ts';
+import { readHistoryWithRecentRuns, type MetricsHistory } from '../engine/journal/metrics-history.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { Runtime } from '../engine/runtime.ts';
+import { runOrReturnSkipReason } from '../engine/steps/failures.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { SupportEndDates } from '../model/inventory/end-of-support.ts';
+import { getInventoryRowId, type Inventory, type InventoryRow } from '../model/inventory/inventory.ts';
+import { addTodayToHistory, mergeInventoryRow } from '../model/inventory/merge.ts';
+import type { MachinePatchStatus } from '../model/metrics.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { getStepKindWithoutStage } from '../model/plan/step.ts';
+import { valueOrDefault } from '../model/query-result.ts';
+import { createSemaphore } from '../ports/semaphore.ts';
+import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
+import { listInventoryTargets, type InventoryTarget } from './targets.ts';
+
+export interface InventoryRefreshOptions {
+  /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
+  readonly fetchLists: boolean;
+}
+
+export interface CollectedInventory {
+  readonly inventory: Inventory;
+  /** The summaries for the metrics of the guests and machines that could be inspected. */
+  readonly patchStatuses: readonly MachinePatchStatus[];
+}
+
+const maxConcurrentInspections = 16;
+/** Every run ends with a refresh, so a stored inventory can lack only the last few runs. */
+const maxRunsSinceRefresh = 3;
+
+/** Builds the current inventory without storing it. A machine that fails gets a row with the reason. A damaged inventory is replaced. */
+export async function collectInventory(
+  runtime: Runtime,
+  cluster: ClusterState,
+  { fetchLists }: InventoryRefreshOptions,
+): Promise<CollectedInventory> {
+  const { store, clock } = runtime.ports;
+  const previous = valueOrDefault(await readInventory(store), undefined);
+  const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
+  const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
+  const listRefreshTimes = listPackageListRefreshTimes(lastRun);
+  const context: InspectionContext = { runtime, cluster, fetchLists, distroInfo: await readDistroInfo(runtime, cluster) };
+  const slots = createSemaphore(maxConcurrentInspections);
+
+  const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
+    const stored = previousRows.get(getInventoryRowId(target.row));
+    // A different name means that the VMID may now belong to another guest. A guest that is no longer enrolled loses its old data.
+    const previousRow = stored?.name === target.row.name && target.row.enrolled ? stored : undefined;
+    const listed = addRunRecords(target.row, previousRow, history, listRefreshTimes);
+    const release = await slots.acquire();
+    try {
+      const result = await runOrReturnSkipReason(listed.title, runtime, () => inspectTarget({ ...target, row: listed }, context));
+      const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
+      return { ...inspected, row: mergeInventoryRow(inspected.row, previousRow) };
+    } finally {
+      release();
+    }
+  };
+  const inspected = await Promise.all(listInventoryTargets(cluster, runtime.config).map(buildRow));
+
+  const guestListError = cluster.guests.known ? undefined : `cannot list the guests of the cluster: ${cluster.guests.why}`;
+  const unlistedGuests =
+    guestListError === undefined
+      ? []
+      : [...previousRows.values()].flatMap((row) => (row.kind === 'guest' ? { ...row, readError: guestListError } : []));
+  const rows = [...inspected.map(({ row }) => row), ...unlistedGuests];
+  const nowMs = clock.now();
+  return {
+    inventory: {
+      refreshedAtMs: nowMs,
+      rows,
+      ...omitUndefined({ guestListError }),
+      history: addTodayToHistory(previous?.history ?? [], rows, nowMs),
+    },
+    patchStatuses: inspected.flatMap(({ row, patchStatus }) =>
+      patchStatus === undefined ? [] : { ...patchStatus, stage: getInventoryRowStage(row, runtime) },
+    ),
+  };
+}
+
+/** Returns the name of the stage that patches the machine. */
+export function getInventoryRowStage({ kind, vmid }: InventoryRow, { config }: Pick<Runtime, 'config'>): string {
+  if (kind === 'node') return 'pve';
+  return vmid === undefined || findMachineConfigByVmid(config, vmid) !== undefined ? 'machines' : 'guests';
+}
+
+/** Adds when a run last patched the machine, and the latest attempt to refresh its package lists. */
+function addRunRecords(
+  row: InventoryRow,
+  previous: InventoryRow | undefined,
+  history: MetricsHistory,
+  listRefreshTimes: ReadonlyMap<string, number>,
+): InventoryRow {
+  const lastPatchedAtMs = (row.kind === 'node' ? history.nodes : history.machines)?.[row.title]?.patchedAtMs;
+  const refreshedByRunAtMs = listRefreshTimes.get(row.title) ?? 0;
+  const stored = previous?.lastListRefresh;
+  const lastListRefresh = refreshedByRunAtMs > (stored?.atMs ?? 0) ? { atMs: refreshedByRunAtMs } : stored;
+  return { ...row, ...omitUndefined({ lastPatchedAtMs, lastListRefresh }) };
+}
+
+/** Returns when the run successfully refreshed each machine's package lists, keyed by the machine's title. */
+function listPackageListRefreshTimes(run: RunState | undefined): ReadonlyMap<string, number> {
+  return new Map(
+    [...(run?.steps.values() ?? [])].flatMap((state) =>
+      state.status === 'done' && /(^|-)refresh$/.test(getStepKindWithoutStage(state.step.kind))
+        ? [[state.step.node, state.endedAtMs] as const]
+        : [],
+    ),
+  );
+}
+
+/** A table that cannot be read is left out, because the built-in dates then apply. */
+async function readDistroInfo({ ports }: Runtime, { ownNode }: ClusterState): Promise<SupportEndDates> {
+  const localShell = { shell: ports.shell, host: { name: ownNode, own: true } };
+  const tables = await runQueryList(localShell, [distroInfoQuery('debian'), distroInfoQuery('ubuntu')]);
+  return new Map(tables.flatMap((table) => (table.known ? [...table.value] : [])));
+}

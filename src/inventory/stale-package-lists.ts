@@ -1,0 +1,47 @@
+/** Keeps a plan from reporting "nothing to do" for a machine whose package lists are too old to show that. */
+import { readPackageListsFetchedAtMs } from '../clients/apt/package-lists.ts';
+import type { Runtime } from '../engine/runtime.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import { explainStalePackageLists } from '../model/inventory/status.ts';
+import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import type { Finding } from '../model/run/finding.ts';
+import { listInventoryTargets } from './targets.ts';
+
+interface PlanWithFindings {
+  readonly snapshot: ClusterState;
+  readonly plan: Plan;
+  readonly findings: readonly Finding[];
+}
+
+/**
+ * Checks the package lists of the machines that the plan skips for lack of updates. If they are stale, the plan gives that as the reason
+ * and a warning is added. The plan's digest does not change, because it does not cover the reasons.
+ */
+export async function flagStalePackageLists({ ports, config }: Runtime, planned: PlanWithFindings): Promise<PlanWithFindings> {
+  const { snapshot, plan, findings } = planned;
+  const withoutUpdates = new Set(plan.left.filter(isSkippedAsUpToDate).map(({ subject }) => subject));
+  if (withoutUpdates.size === 0) return planned;
+  const checked = await Promise.all(
+    listInventoryTargets(snapshot, config).map(async (target) => {
+      if (target.kind === 'listed-only' || !withoutUpdates.has(target.row.title)) return [];
+      const fetchedAtMs = await readPackageListsFetchedAtMs({ shell: ports.shell, host: target.host });
+      const why = explainStalePackageLists(fetchedAtMs, ports.clock.now());
+      return why === undefined ? [] : [[target.row.title, why] as const];
+    }),
+  );
+  const stale = new Map(checked.flat());
+  const next = 'refresh the lists: proxroll updates --refresh';
+  const left = plan.left.map((skipped) => {
+    const why = isSkippedAsUpToDate(skipped) ? stale.get(skipped.subject) : undefined;
+    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, lift: next };
+  });
+  const warnings = [...stale].map(([subject, seen]): Finding => ({
+    check: 'packages',
+    severity: 'warning',
+    subject,
+    what: `${subject} may have updates that its package lists do not show`,
+    seen,
+    next,
+  }));
+  return { snapshot, plan: { ...plan, left }, findings: [...findings, ...warnings] };
+}

@@ -1,0 +1,83 @@
+/** Lists the machines that belong in the inventory, and decides which of them may be contacted. */
+import { findMachineConfigByVmid, isGuestConfiguredForPatching } from '../config/machine-settings.ts';
+import type { Config } from '../config/schema.ts';
+import { HostRegistry } from '../engine/host-registry.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { NodeFacts } from '../model/cluster/node.ts';
+import { formatGuestTitle, type GuestFacts } from '../model/guests/guest.ts';
+import type { InventoryRow } from '../model/inventory/inventory.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import type { SkipReason } from '../model/plan/plan.ts';
+import type { Host } from '../ports/shell.ts';
+import { getNotRunningSkipReason, selectGuestsToPatch } from '../stages/guests/select-guests.ts';
+import { selectMachinesToPatch } from '../stages/machines/select-machines.ts';
+import { skipGuestsWithoutBackup } from '../stages/os-patching/create-stage.ts';
+import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine.ts';
+import { findNodeSkipReason } from '../stages/pve/plan/plan.ts';
+
+/** `row` holds what is known without contacting the machine. */
+export type InventoryTarget = { readonly row: InventoryRow } & (
+  | { readonly kind: 'node'; readonly host: Host; readonly node: NodeFacts }
+  | { readonly kind: 'machine'; readonly host: Host; readonly machine: MachineToPatch }
+  | { readonly kind: 'listed-only' }
+);
+
+export function listInventoryTargets(cluster: ClusterState, config: Config): readonly InventoryTarget[] {
+  const selections = [selectGuestsToPatch, selectMachinesToPatch].map((select) =>
+    skipGuestsWithoutBackup(select(config, cluster), config, cluster),
+  );
+  const selected = new Map(selections.flatMap(({ machines }) => machines.map((machine) => [machine.title, machine] as const)));
+  const skipped = new Map(selections.flatMap(({ left }) => left.map(({ subject, ...reason }) => [subject, reason] as const)));
+  const guests = cluster.guests.known ? cluster.guests.value : [];
+  const guestTitles = new Set(guests.map(formatGuestTitle));
+  const toTarget = (row: InventoryRow, machine: MachineToPatch): InventoryTarget => ({
+    kind: 'machine',
+    row,
+    machine,
+    host: getMachineConnectionTarget(machine, cluster, config),
+  });
+
+  const toGuestTarget = (guest: GuestFacts): InventoryTarget => {
+    const { name, node, vmid } = guest;
+    const title = formatGuestTitle(guest);
+    const row: InventoryRow = { kind: 'guest', name, title, node, vmid, enrolled: true, cveFixes: [] };
+    const machine = selected.get(title);
+    if (machine !== undefined) return toTarget(row, machine);
+    const reason = skipped.get(title);
+    if (reason === undefined) return listWithoutContact({ ...row, enrolled: false }, notEnrolledReason);
+    if (guest.tags.some((tag) => config.guests.never_patch_tags.includes(tag)) && findMachineConfigByVmid(config, vmid) === undefined)
+      return listWithoutContact({ ...row, enrolled: false }, reason);
+    // A guest that a run skips only for now, for example for lack of a backup, is still inspected.
+    const mayEnter = isGuestConfiguredForPatching(config, guest) && getNotRunningSkipReason(guest) === undefined;
+    return mayEnter ? toTarget(addSkipReason(row, reason), guestToMachine(guest, config)) : listWithoutContact(row, reason);
+  };
+
+  const hosts = new HostRegistry(cluster.ownNode);
+  hosts.updateNodes(cluster);
+  return [
+    ...cluster.nodes.map((node): InventoryTarget => {
+      const { name } = node;
+      const row: InventoryRow = { kind: 'node', name, title: name, node: name, enrolled: true, cveFixes: [] };
+      return { kind: 'node', node, host: hosts.get(name), row: addSkipReason(row, findNodeSkipReason(node, config, [])) };
+    }),
+    ...guests.filter(({ template }) => !template).map(toGuestTarget),
+    ...[...selected.values()].flatMap((machine) => (machine.guest === undefined ? toTarget(buildMachineRow(machine.title), machine) : [])),
+    // These are configuration entries that match no machine. They are listed so that the mistake is visible.
+    ...[...skipped].flatMap(([subject, reason]) => (guestTitles.has(subject) ? [] : listWithoutContact(buildMachineRow(subject), reason))),
+  ];
+}
+
+const notEnrolledReason: SkipReason = { why: 'it is not enrolled for patching', lift: 'proxroll guests prints the lines that enroll it' };
+
+function buildMachineRow(name: string): InventoryRow {
+  return { kind: 'machine', name, title: name, enrolled: true, cveFixes: [] };
+}
+
+function listWithoutContact(row: InventoryRow, reason: SkipReason): InventoryTarget {
+  return { kind: 'listed-only', row: { ...addSkipReason(row, reason), readError: reason.why } };
+}
+
+/** A reason that the row has already is kept, because a run would report that one. */
+export function addSkipReason(row: InventoryRow, reason: SkipReason | undefined): InventoryRow {
+  return reason === undefined ? row : { skipReason: { why: reason.why, ...omitUndefined({ fix: reason.lift }) }, ...row };
+}

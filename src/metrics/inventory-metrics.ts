@@ -1,0 +1,27 @@
+/** Adds the inventory to the metrics. */
+import type { Config } from '../config/schema.ts';
+import { getInventoryRowStage } from '../inventory/refresh.ts';
+import type { Inventory } from '../model/inventory/inventory.ts';
+import { assessInventory } from '../model/inventory/status.ts';
+import type { ClusterMetrics } from '../model/metrics.ts';
+
+/**
+ * Adds the status of every enrolled machine. If a machine's data is not current, its counts of 0 pending packages are removed, because
+ * they would look healthy.
+ */
+export function addInventoryToMetrics(metrics: ClusterMetrics, inventory: Inventory, config: Config, nowMs: number): ClusterMetrics {
+  const updates = assessInventory(inventory, nowMs)
+    .rows.filter(({ row }) => row.enrolled)
+    .map((assessed) => ({ ...assessed, stage: getInventoryRowStage(assessed.row, { config }) }));
+  const unverified = new Set(updates.flatMap(({ stage, row, counts }) => (counts === undefined ? `${stage} ${row.title}` : [])));
+  return {
+    ...metrics,
+    updates,
+    nodes: metrics.nodes.map((node) => (unverified.has(`pve ${node.node}`) ? omitZeroCounts(node) : node)),
+    machines: (metrics.machines ?? []).map((item) => (unverified.has(`${item.stage} ${item.machine}`) ? omitZeroCounts(item) : item)),
+  };
+}
+
+function omitZeroCounts<T extends { readonly packages?: number; readonly security?: number }>({ packages, security, ...rest }: T) {
+  return { ...rest, ...(packages ? { packages } : {}), ...(security ? { security } : {}) };
+}

@@ -1,0 +1,50 @@
+/** Finds machines and CVEs in the inventory. */
+import type { CveFixState, InventoryRow } from './inventory.ts';
+import type { AssessedRow } from './status.ts';
+
+export function matchesMachineName({ name, title, vmid }: InventoryRow, wanted: string): boolean {
+  return [name, title, vmid?.toString()].some((candidate) => candidate?.toLowerCase() === wanted.toLowerCase());
+}
+
+export interface CveMatch {
+  readonly machine: string;
+  readonly package: string;
+  readonly version: string;
+  readonly state: CveFixState;
+  readonly sinceMs: number;
+}
+
+/** A machine without a match is not thereby unaffected: the CVE may have no fix yet, or the changelog may not name it. */
+export interface CveSearch {
+  readonly cve: string;
+  readonly matches: readonly CveMatch[];
+  /** The titles of the enrolled machines whose data is not current, or that have an update whose changelog was not read. */
+  readonly incomplete: readonly string[];
+  readonly notEnrolled: number;
+}
+
+export function searchInventoryForCve(rows: readonly AssessedRow[], cve: string): CveSearch {
+  const isIncomplete = ({ row: { reading }, counts }: AssessedRow) =>
+    counts === undefined ||
+    reading === undefined ||
+    reading.keptBack.length > 0 ||
+    reading.updates.some(({ cves }) => cves?.known !== true);
+  const enrolled = rows.filter(({ row }) => row.enrolled);
+  return {
+    cve,
+    matches: rows.flatMap(({ row }) => findMatches(row, cve)),
+    incomplete: enrolled.filter(isIncomplete).map(({ row }) => row.title),
+    notEnrolled: rows.length - enrolled.length,
+  };
+}
+
+function findMatches({ title: machine, reading, cveFixes }: InventoryRow, cve: string): readonly CveMatch[] {
+  const tracked = cveFixes
+    .filter(({ cves }) => cves.includes(cve))
+    .map(({ package: name, version, state, sinceMs }) => ({ machine, package: name, version, state, sinceMs }));
+  if (tracked.some(({ state }) => state === 'pending')) return tracked;
+  const pending = (reading?.updates ?? [])
+    .filter(({ cves }) => cves?.known === true && cves.value.includes(cve))
+    .map(({ name, to, firstSeenAtMs }) => ({ machine, package: name, version: to, state: 'pending' as const, sinceMs: firstSeenAtMs }));
+  return [...pending, ...tracked];
+}

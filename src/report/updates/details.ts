@@ -1,0 +1,90 @@
+/** Formats one machine's packages, and the result of a search for a CVE. */
+import { updateClasses, type CveFixState, type PendingUpdate, type UpdateClass } from '../../model/inventory/inventory.ts';
+import type { CveSearch } from '../../model/inventory/search.ts';
+import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import { formatShortList, pluralize } from '../../model/text/format.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { formatTable } from '../terminal/table.ts';
+import { createColourizer } from '../terminal/terminal.ts';
+import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+import { formatDay, formatUpdateCounts } from './overview.ts';
+
+const classLabels: Readonly<Record<UpdateClass, string>> = { security: 'yes', unclassified: 'not stated', other: 'no' };
+
+const fixStateLabels: Readonly<Record<CveFixState, string>> = {
+  pending: 'pending',
+  installed: 'installed, restart needed',
+  running: 'running',
+};
+
+/** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
+export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: TextOutputOptions): string {
+  const { row, status, counts } = assessed;
+  const updates = [...(row.reading?.updates ?? [])].sort((a, b) => updateClasses.indexOf(a.class) - updateClasses.indexOf(b.class));
+  const columns = ['package', 'installed', 'available', 'security', 'first seen'].map((title) => ({ title }));
+  const rows = updates.map(({ name, from = '-', to, class: updateClass, firstSeenAtMs }) => ({
+    cells: [name, from, to, classLabels[updateClass], formatDay(firstSeenAtMs)],
+  }));
+  const formatEntries = (entries: readonly (readonly [string, string])[]) =>
+    entries.flatMap(([name, text]) => wrapWithIndent(`  ${name}: `, text, width));
+  const inactiveFixes = row.cveFixes.filter(({ state }) => state === 'installed');
+  return [
+    `${createColourizer(colour)('bold', row.title)}: ${updateStatusLabels[status]}`,
+    ...listFacts(assessed).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
+    ...(rows.length === 0 ? [] : ['', ...(counts === undefined ? ['Last known updates:'] : []), ...formatTable(columns, rows, width)]),
+    ...formatTitledBlock('CVEs named in the changelogs:', formatEntries(updates.flatMap(describeCves))),
+    ...formatTitledBlock(
+      'Installed fixes that need a restart:',
+      formatEntries(inactiveFixes.map((fix) => [fix.package, fix.cves.join(', ')])),
+    ),
+    '',
+  ].join('\n');
+}
+
+function listFacts({ row, counts, whyUnknown, needsRestart, isOutOfSupport }: AssessedRow): readonly (readonly [string, string])[] {
+  const { release, reading, skipReason, lastPatchedAtMs } = row;
+  const supportEndsOn = release?.supportEndsOn;
+  const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
+  const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
+  return [
+    ['release', release?.name ?? 'unknown'],
+    ['support', supportEndsOn === undefined ? 'no end date known' : `${isOutOfSupport ? 'ended on' : 'until'} ${supportEndsOn}`],
+    ['updates', counts === undefined ? 'unknown' : counts.pending === 0 ? 'none' : formatUpdateCounts(counts)],
+    ['restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
+    ['why unknown', whyUnknown ?? ''],
+    ['on hold', reading?.heldPackages.join(', ') ?? ''],
+    ['kept back', reading?.keptBack.join(', ') ?? ''],
+    ['not selected', leftOut.join(', ')],
+    ['inspected', reading === undefined ? 'never' : formatDateTime(reading.readAtMs)],
+    ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
+    ['last patched', lastPatchedAtMs === undefined ? 'not by proxroll' : formatDateTime(lastPatchedAtMs)],
+    ['next run', skipReason === undefined ? 'includes it' : `skips it: ${skipReason.why}`],
+    ['fix', skipReason?.fix ?? ''],
+  ];
+}
+
+function describeCves({ name, cves }: PendingUpdate): readonly (readonly [string, string])[] {
+  if (cves === undefined) return [];
+  if (!cves.known) return [[name, `unknown: ${cves.why}`]];
+  return cves.value.length === 0 ? [] : [[name, cves.value.join(', ')]];
+}
+
+/** Formats the output of `proxroll updates --cve`. The text ends with a newline. */
+export function formatCveSearch({ cve, matches, incomplete, notEnrolled }: CveSearch, { width }: TextOutputOptions): string {
+  const columns = ['machine', 'fix', 'package', 'version', 'since'].map((title) => ({ title }));
+  const rows = matches.map((match) => ({
+    cells: [match.machine, fixStateLabels[match.state], match.package, match.version, formatDay(match.sinceMs)],
+  }));
+  const caveats = [
+    'A machine that is not listed may still be affected, because changelogs name only some CVEs, and only those that have a fix.',
+    ...(incomplete.length === 0 ? [] : [`Data or changelogs are missing for ${formatShortList(incomplete)}.`]),
+    ...(notEnrolled === 0 ? [] : [`Not searched: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`]),
+  ];
+  return [
+    ...(rows.length === 0 ? [`No pending or recently installed update names ${cve}.`] : formatTable(columns, rows, width)),
+    '',
+    ...caveats.flatMap((sentence) => wrapWithIndent('', sentence, width)),
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,41 @@
+/** Builds the JSON output of `proxroll updates`. An unknown value is omitted, and never reported as 0 or false. */
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import { assessInventory, type AssessedRow, type InventoryAssessment } from '../../model/inventory/status.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+
+export function buildUnknownInventoryJson(why: string): object {
+  return { status: 'unknown', why };
+}
+
+/** Builds the summary that `status --json` includes. */
+export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs: number): object {
+  return stored.known ? buildSummary(stored.value, assessInventory(stored.value, nowMs)) : buildUnknownInventoryJson(stored.why);
+}
+
+/** @param withPackages - The packages are left out of the overview, because a large cluster has hundreds of thousands. */
+export function buildInventoryJson(inventory: Inventory, assessment: InventoryAssessment, withPackages: boolean): object {
+  return { ...buildSummary(inventory, assessment), machines: assessment.rows.map((row) => buildMachineJson(row, withPackages)) };
+}
+
+function buildSummary({ refreshedAtMs, guestListError }: Inventory, { status, totals }: InventoryAssessment): object {
+  return { status, why: guestListError, refreshedAtMs, totals };
+}
+
+function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boolean): object {
+  const { kind, name, title, node, vmid, enrolled, release, reading, lastPatchedAtMs, skipReason, cveFixes } = row;
+  return {
+    kind,
+    name,
+    title,
+    node,
+    vmid,
+    enrolled,
+    release,
+    ...assessment,
+    heldPackages: reading?.heldPackages,
+    keptBack: reading?.keptBack,
+    lastPatchedAtMs,
+    skipReason,
+    ...(withPackages ? { packages: reading?.updates, cveFixes } : {}),
+  };
+}

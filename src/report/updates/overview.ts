@@ -1,0 +1,137 @@
+/** Formats the inventory for the terminal: a summary, and a table with one row per machine. */
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import {
+  assessInventory,
+  updateStatusLabels,
+  type AssessedRow,
+  type InventoryAssessment,
+  type UpdateCounts,
+} from '../../model/inventory/status.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import { formatDuration, formatShortList, pluralize } from '../../model/text/format.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { formatTable } from '../terminal/table.ts';
+import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
+import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+
+/** Formats the short summary that `status` shows. */
+export function formatInventorySummary(stored: QueryResult<Inventory>, nowMs: number, options: TextOutputOptions): string {
+  if (!stored.known) return formatHeadline(`unknown, because ${stored.why}`, 'yellow', options).join('\n');
+  const assessment = assessInventory(stored.value, nowMs);
+  return formatSummary(stored.value, assessment, nowMs, options, ' Details: proxroll updates').join('\n');
+}
+
+/** Formats the output of `proxroll updates`. The text ends with a newline. */
+export function formatInventoryOverview(
+  inventory: Inventory,
+  assessment: InventoryAssessment,
+  nowMs: number,
+  options: TextOutputOptions,
+): string {
+  const { width } = options;
+  const columns = ['machine', 'status', 'updates', 'security', 'release', 'patched', 'data age'].map((title) => ({ title }));
+  const rows = assessment.rows.map((assessed) => ({ cells: formatCells(assessed, nowMs) }));
+  const notes = assessment.rows.flatMap((assessed) => {
+    const text = assessed.row.enrolled ? listRowNotes(assessed).join('; ') : '';
+    return text === '' ? [] : wrapWithIndent(`  ${assessed.row.title}: `, text, width);
+  });
+  const hasUnclassified = assessment.totals.updates.unclassified > 0;
+  return [
+    ...formatSummary(inventory, assessment, nowMs, options),
+    '',
+    ...formatTable(columns, rows, width),
+    ...formatTitledBlock('Notes:', notes),
+    '',
+    ...(hasUnclassified
+      ? wrapWithIndent('', '"+N?" counts updates whose vendor does not say whether they fix vulnerabilities.', width)
+      : []),
+    'List the packages of one machine: proxroll updates NAME',
+    '',
+  ].join('\n');
+}
+
+function formatSummary(
+  { refreshedAtMs, guestListError }: Inventory,
+  { status, totals }: InventoryAssessment,
+  nowMs: number,
+  options: TextOutputOptions,
+  hint = '',
+): readonly string[] {
+  const { updates, enrolled, notEnrolled, unknown, outOfSupport, needRestart, skipped } = totals;
+  const countMachines = (count: number, what: string) => (count === 0 ? [] : [`${pluralize(count, 'machine')} ${what}`]);
+  const problems = [
+    ...countMachines(outOfSupport, 'out of support'),
+    ...(updates.pending === 0 ? [] : [`${unknown === 0 ? '' : 'at least '}${formatUpdateCounts(updates)}`]),
+    ...countMachines(unknown, 'without current data'),
+    ...countMachines(needRestart, 'waiting for a restart'),
+    ...countMachines(skipped, 'that the next run will skip'),
+    ...(guestListError === undefined ? [] : [guestListError]),
+  ];
+  const isUpToDate = status === 'up-to-date';
+  const verdict = isUpToDate ? `${pluralize(enrolled, 'machine')} up to date` : problems.join('; ') || updateStatusLabels[status];
+  const others = notEnrolled === 0 ? '' : ` Not checked: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`;
+  const colour = isUpToDate ? 'green' : outOfSupport > 0 || updates.security > 0 ? 'red' : 'yellow';
+  return formatHeadline(`${verdict}. Checked ${formatAge(refreshedAtMs, nowMs)} ago.${others}${hint}`, colour, options);
+}
+
+function formatHeadline(text: string, colour: TerminalColour, options: TextOutputOptions): readonly string[] {
+  const [first = '', ...rest] = wrapWithIndent('Updates: ', text, options.width);
+  return [first.replace('Updates', createColourizer(options.colour)(colour, 'Updates')), ...rest];
+}
+
+/** Formats counts such as `11 updates pending (2 security, 9 not classified by the vendor)`. */
+export function formatUpdateCounts({ pending, security, unclassified }: UpdateCounts): string {
+  const rest = unclassified === 0 ? '' : `, ${unclassified} not classified by the vendor`;
+  return `${pluralize(pending, 'update')} pending (${security} security${rest})`;
+}
+
+function formatCells({ row, status, counts, lastKnownCounts, dataAsOfMs }: AssessedRow, nowMs: number): readonly string[] {
+  const unknown = row.enrolled ? 'unknown' : '-';
+  // Old data can prove that updates are pending, but not that there are none.
+  const formatLowerBound = (count = 0) => (count === 0 ? unknown : `${count} or more`);
+  return [
+    row.title,
+    updateStatusLabels[status],
+    counts === undefined ? formatLowerBound(lastKnownCounts?.pending) : `${counts.pending}`,
+    counts === undefined
+      ? formatLowerBound(lastKnownCounts?.security)
+      : `${counts.security}${counts.unclassified === 0 ? '' : ` +${counts.unclassified}?`}`,
+    row.release?.name.replace(' GNU/Linux', '').replace(/ \(.*\)$/, '') ?? unknown,
+    row.lastPatchedAtMs === undefined ? '-' : formatDay(row.lastPatchedAtMs),
+    dataAsOfMs === undefined ? unknown : formatAge(dataAsOfMs, nowMs),
+  ];
+}
+
+function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnownCounts }: AssessedRow): readonly string[] {
+  const { release, reading, skipReason } = row;
+  const securitySinceMs = lastKnownCounts?.securitySinceMs;
+  const leftOut = reading?.updates.filter(({ skippedByConfig }) => skippedByConfig).length ?? 0;
+  const listPackages = (label: string, names: readonly string[] = []) =>
+    names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
+  const isSkipExplained = skipReason !== undefined && whyUnknown?.endsWith(skipReason.why) === true;
+  return [
+    ...(isOutOfSupport ? [`support for ${release?.name} ended on ${release?.supportEndsOn}`] : []),
+    ...(whyUnknown === undefined ? [] : [whyUnknown]),
+    ...(securitySinceMs === undefined ? [] : [`security updates pending since ${formatDay(securitySinceMs)}`]),
+    ...(needsRestart === true ? ['needs a restart'] : []),
+    ...listPackages('on hold', reading?.heldPackages),
+    ...listPackages(
+      'kept back by apt',
+      reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),
+    ),
+    ...(leftOut === 0 ? [] : [`the upgrade setting leaves out ${pluralize(leftOut, 'update')}`]),
+    ...(skipReason === undefined ? [] : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),
+  ];
+}
+
+export function formatDay(ms: number): string {
+  return formatDateTime(ms).slice(0, 10);
+}
+
+/** Formats an age in its largest unit, such as `5 min` or `3 d`. */
+function formatAge(atMs: number, nowMs: number): string {
+  return formatDuration(Math.max(60_000, nowMs - atMs))
+    .split(' ', 2)
+    .join(' ');
+}

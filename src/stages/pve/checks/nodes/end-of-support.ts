@@ -1,0 +1,19 @@
+/** Warns about nodes whose Proxmox VE release gets no more updates. Such a node has nothing pending, so it would otherwise look healthy. */
+import { findProxmoxSupportEnd } from '../../../../model/inventory/end-of-support.ts';
+import { hasSupportEnded } from '../../../../model/inventory/status.ts';
+import { getMajorVersion } from '../../../../model/packages/version.ts';
+import type { PreflightCheck } from '../check-context.ts';
+
+export const checkEndOfSupport: PreflightCheck = ({ allHosts, cluster, scope }) =>
+  allHosts.flatMap(({ node, facts: { pveVersion } }) => {
+    if (scope.when !== 'start' || !pveVersion.known) return [];
+    const supportEndsOn = findProxmoxSupportEnd('Proxmox VE', pveVersion.value);
+    if (!hasSupportEnded(supportEndsOn, cluster.takenAtMs)) return [];
+    return {
+      severity: 'warning',
+      subject: node,
+      what: `${node} runs Proxmox VE ${getMajorVersion(pveVersion.value)}, which no longer gets security updates`,
+      seen: `support ended on ${supportEndsOn}`,
+      next: 'upgrade to the next major release by hand, as https://pve.proxmox.com/wiki/Category:Upgrade describes',
+    };
+  });

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { createFileStateStore } from '../../../src/adapters/files/file-store.ts';
+import { inventoryPath, readInventory, serializeInventory } from '../../../src/engine/inventory/inventory-file.ts';
+import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate } from '../../model/inventory/rows.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'proxroll-inventory-'));
+after(() => rmSync(folder, { recursive: true }));
+const store = createFileStateStore(folder);
+
+const reading = buildReading({ updates: [buildUpdate({ cves: { known: true, value: ['CVE-2026-1000'] } })] });
+const cveFixes = [{ package: 'openssl', version: '3.5.1-2', cves: ['CVE-2026-1000'], state: 'pending', sinceMs: 1 }] as const;
+const inventory = buildInventory([buildNodeRow('pve1', { reading, cveFixes }), buildGuestRow(100, 'web', { reading })], {
+  history: [{ day: '2026-03-10', securityUpdates: 2, unknownMachines: 0 }],
+});
+const text = serializeInventory(inventory);
+
+async function readContent(content: string) {
+  await store.write(inventoryPath, content, 'passing');
+  return readInventory(store);
+}
+
+test('stores an update that several machines share only once, and reads the inventory back unchanged', async () => {
+  assert.equal(text.match(/libssl3/g)?.length, 1);
+  assert.deepEqual(await readContent(text), { known: true, value: inventory });
+});
+
+for (const [damage, content, why] of [
+  ['empty', '', 'it is not valid JSON'],
+  ['truncated', text.slice(0, -20), 'it is not valid JSON'],
+  ['not an object', '[]', 'its content is invalid'],
+  ['of another version', text.replace('"version":1', '"version":2'), 'version is invalid'],
+  ['dated beyond the calendar', text.replace(/"readAtMs":\d+/, '"readAtMs":1e99'), 'rows.0.reading.readAtMs is invalid'],
+  ['missing an update', text.replace('"updates":[0]', '"updates":[1]'), 'a machine refers to an update that is not listed'],
+  ['too large', text.padEnd(33 * 1024 ** 2), 'it is larger than 32 MiB'],
+] as const)
+  test(`a file that is ${damage} is unknown`, async () => {
+    assert.deepEqual(await readContent(content), {
+      known: false,
+      why: `the update inventory is damaged (${why}); to rebuild it, run: proxroll updates --refresh`,
+    });
+  });
+
+test('a file that cannot be read is unknown', async () => {
+  mkdirSync(join(folder, 'other', inventoryPath), { recursive: true });
+  const result = await readInventory(createFileStateStore(join(folder, 'other')));
+  assert.match(result.known ? '' : result.why, /^the update inventory cannot be read \(EISDIR/);
+});
+
+test('removes terminal escape sequences from stored text', async () => {
+  const result = await readContent(text.replace('Proxmox VE', '\\u001b[2J'));
+  assert.equal(result.known && result.value.rows[0]?.release?.name, '[2J 9.1.2');
+});

@@ -1,0 +1,102 @@
+/** Whenever an enrolled machine is unknown, stale, skipped, out of support or has anything pending, no output may say that all is well. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { configSchema } from '../../src/config/schema.ts';
+import { addInventoryToMetrics } from '../../src/metrics/inventory-metrics.ts';
+import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
+import type { Inventory, InventoryRow } from '../../src/model/inventory/inventory.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { runFakeCli } from '../cli/fake-environment.ts';
+import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
+
+const dayMs = 86_400_000;
+type Problem = (row: InventoryRow) => InventoryRow;
+const withReading =
+  (changes: Parameters<typeof buildReading>[0]): Problem =>
+  (row) =>
+    row.reading === undefined ? row : { ...row, reading: { ...row.reading, ...changes } };
+
+/** With these problems, nothing can be known about the number of pending updates. */
+const missingData: readonly Problem[] = [
+  ({ reading: _, ...row }) => row,
+  (row) => ({ ...row, readError: 'it does not answer' }),
+  withReading({ readAtMs: inventoryNowMs - 3 * dayMs }),
+  withReading({ readAtMs: inventoryNowMs + dayMs }),
+  withReading({ listsFetchedAtMs: knownValue(inventoryNowMs - 3 * dayMs) }),
+  withReading({ listsFetchedAtMs: unknownValue('its package lists have never been fetched') }),
+];
+const otherProblems: readonly Problem[] = [
+  ...(['security', 'unclassified', 'other'] as const).map((kind) => withReading({ updates: [buildUpdate({ class: kind })] })),
+  withReading({ updates: [buildUpdate({ class: 'other', skippedByConfig: true })] }),
+  withReading({ keptBack: ['libc6'] }),
+  withReading({ unnamedUpdates: 3 }),
+  withReading({ restartReasons: knownValue(['a new kernel is installed']) }),
+  withReading({ restartReasons: unknownValue('no answer') }),
+  (row) => ({ ...row, skipReason: { why: 'it is on hold' } }),
+  (row) => ({ ...row, release: { name: 'Proxmox VE 7.4', supportEndsOn: '2024-07-31' } }),
+];
+
+const config = configSchema.parse({});
+
+async function printCommand(inventory: Inventory, ...argv: readonly string[]): Promise<string> {
+  const { out, exit } = await runFakeCli(argv, {
+    columns: 200,
+    environment: { clock: { now: () => inventoryNowMs, elapsed: () => 0, sleep: () => Promise.resolve() } },
+    actions: {
+      readInventory: () => Promise.resolve(knownValue(inventory)),
+      isServiceActive: () => Promise.resolve(false),
+      readRuns: () => Promise.resolve([]),
+      holds: () => Promise.resolve([]),
+      readLastStart: () => Promise.resolve(undefined),
+      getNextTimerStart: () => Promise.resolve(undefined),
+    },
+  });
+  assert.equal(exit, 0);
+  return out;
+}
+
+/** Collects what each output says about the whole inventory and about the machine named `subject`. */
+async function collectClaims(inventory: Inventory) {
+  const overview = await printCommand(inventory, 'updates');
+  const { machines, ...summary } = JSON.parse(await printCommand(inventory, 'updates', '--json')) as { machines: { name: string }[] };
+  const live = { packages: 0, security: 0 };
+  const before = {
+    version: '1.2.3',
+    cluster: 'prod',
+    nodes: inventory.rows.flatMap(({ kind, name }) => (kind === 'node' ? { node: name, ...live } : [])),
+    machines: inventory.rows.flatMap(({ kind, title }) => (kind === 'guest' ? { machine: title, stage: 'guests', ...live } : [])),
+  };
+  const metrics = await formatPrometheusMetrics(addInventoryToMetrics(before, inventory, config, inventoryNowMs));
+  const pickLines = (text: string) => text.split('\n').filter((line) => line.includes('subject'));
+  return {
+    headline: overview.split('\n\n')[0] ?? '',
+    row: pickLines(overview).join('\n'),
+    details: await printCommand(inventory, 'updates', 'subject'),
+    json: JSON.stringify(summary),
+    jsonRow: JSON.stringify(machines.find(({ name }) => name === 'subject')),
+    status: await printCommand(inventory, 'status'),
+    statusJson: await printCommand(inventory, 'status', '--json'),
+    metrics: pickLines(metrics).join('\n'),
+  };
+}
+
+test('every output says up to date if all machines are', async () => {
+  for (const [output, text] of Object.entries(await collectClaims(buildInventory([buildNodeRow('subject')]))))
+    assert.match(text, /up.to.date/, output);
+});
+
+test('no output says up to date if one enrolled machine has any problem, and missing data is never 0', async () => {
+  const problems = fc.shuffledSubarray([...missingData, ...otherProblems], { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(fc.boolean(), problems, fc.nat(3), async (isNode, chosen, healthy) => {
+    const subject = chosen.reduce((row, add) => add(row), isNode ? buildNodeRow('subject') : buildGuestRow(100, 'subject'));
+    const others = Array.from({ length: healthy }, (_, index) => buildNodeRow(`pve${index}`));
+    const claims = await collectClaims(buildInventory([...others, subject]));
+    for (const [output, text] of Object.entries(claims)) assert.doesNotMatch(text, /up.to.date/i, output);
+    if (!chosen.some((problem) => missingData.includes(problem))) return;
+    assert.doesNotMatch(claims.metrics, / 0$/m);
+    assert.doesNotMatch(claims.row, / 0 /);
+    assert.doesNotMatch(claims.jsonRow, /"counts"/);
+  });
+  await fc.assert(property, { seed: 1, numRuns: 150 });
+});

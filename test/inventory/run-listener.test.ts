@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SimHttp } from '../../sim/runtime/http.ts';
+import { createSimHttpRouter, createSimNet } from '../../sim/runtime/net.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
+import { createSimShell } from '../../sim/runtime/shell.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+import { threeNodeWorld } from '../../sim/world/presets.ts';
+import { World } from '../../sim/world/world.ts';
+import { configSchema } from '../../src/config/schema.ts';
+import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
+import type { RunOutcome } from '../../src/engine/lifecycle/execute-run.ts';
+import { createInventoryListener } from '../../src/inventory/run-listener.ts';
+import { DiskFullError, type StateStore } from '../../src/ports/store.ts';
+import { patchRunStages } from '../../src/stages/index.ts';
+
+async function endRun(kind: RunOutcome['kind'], isUrgent: boolean, overrides: Partial<StateStore> = {}) {
+  const clock = new VirtualClock({});
+  const world = new World(threeNodeWorld, clock, new SeededRandom(1));
+  const shell = createSimShell(world, { ownNode: 'pve1' });
+  const store = new SimDisk(clock).open();
+  const http = new SimHttp(world.timers, {}, createSimHttpRouter(world, 'pve1'));
+  const ports = { shell, http, net: createSimNet(world), store: Object.assign(store, overrides), clock, random: world.random };
+  const errors: unknown[] = [];
+  const runtime = { ports, config: configSchema.parse({}), stages: patchRunStages, version: '1.2.3' };
+  const listener = createInventoryListener(runtime, (error) => errors.push(error));
+  listener.onEnd({ kind } as RunOutcome);
+  await clock.drive(listener.flush(isUrgent), 3_600_000);
+  const stored = await clock.drive(readInventory(store), 3_600_000);
+  return { rows: stored.known ? stored.value.rows.length : 'none', errors: errors.map(String), isContacted: shell.calls > 0 };
+}
+
+test('stores the inventory after a run has finished, paused or been cancelled', async () => {
+  for (const kind of ['finished', 'paused', 'abandoned'] as const)
+    assert.deepEqual(await endRun(kind, false), { rows: 6, errors: [], isContacted: true });
+});
+
+test('runs no command if no run took place, or if the node is about to go down', async () => {
+  const untouched = { rows: 'none', errors: [], isContacted: false };
+  assert.deepEqual(await endRun('blocked', false), untouched);
+  assert.deepEqual(await endRun('leaving', false), untouched);
+  assert.deepEqual(await endRun('paused', true), untouched);
+});
+
+test('reports a full disk instead of failing', async () => {
+  const { errors } = await endRun('finished', false, { write: () => Promise.reject(new DiskFullError('no space')) });
+  assert.deepEqual(errors, ['DiskFullError: no space']);
+});
