@@ -9,7 +9,7 @@ import {
   type RunEvent,
 } from '../../model/run/event.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
-import type { Step, StepId } from '../../model/plan/step.ts';
+import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
 import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, StepStateBase } from './run-state.ts';
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
@@ -138,9 +138,11 @@ function reduceEvent(
       return {};
     }
     case 'loan.taken':
+      markRebootCalledOff(steps, event.loan, false);
       state.loanedAtMs[getTemporaryChangeId(event.loan)] = at;
       return { loans: [...withoutChange(state.loans, event.loan), event.loan] };
     case 'loan.returned':
+      if (event.rebootCalledOff === true) markRebootCalledOff(steps, event.loan, true);
       if ('vmid' in event.loan) state.returned.push({ loan: event.loan, atMs: at });
       return { loans: withoutChange(state.loans, event.loan) };
     case 'guests.probed':
@@ -259,6 +261,12 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   const step = steps.get(id);
   if (step === undefined) throw new Error(`the journal names step ${id}, which was never planned`);
   return step;
+}
+
+/** Stopping a node's OSDs is the last preparation for its reboot, so each new attempt at the reboot clears the mark again. */
+function markRebootCalledOff(steps: Map<StepId, StepState>, change: TemporaryChange, isCalledOff: boolean): void {
+  const reboot = change.kind === 'osds-stopped' ? steps.get(buildNodeStepId(change.node, 'reboot')) : undefined;
+  if (reboot?.status === 'in-flight') steps.set(reboot.step.id, { ...reboot, isCalledOff });
 }
 
 function withoutChange(changes: readonly TemporaryChange[], change: TemporaryChange): readonly TemporaryChange[] {

@@ -89,6 +89,8 @@ export interface StepStateBase {
   readonly step: Step;
   /** The time of the first start, if the step was repeated or resumed. `tookMs` then covers only the last attempt. */
   readonly firstAtMs?: number;
+  /** True for a reboot step that is still in flight, although its preparations were undone and its node did not go down. */
+  readonly isCalledOff?: boolean;
 }
 
 export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {

@@ -87,8 +87,17 @@ export type RunEvent =
       readonly managed?: readonly HaManagedGuest[];
     }
   | { readonly type: 'loan.taken'; readonly loan: TemporaryChange }
-  /** A temporary change was reverted. `gone` means that the guest no longer exists. */
-  | { readonly type: 'loan.returned'; readonly loan: TemporaryChange; readonly detail?: string; readonly gone?: true }
+  /**
+   * A temporary change was reverted. `gone` means that the guest no longer exists. `rebootCalledOff` means that the change prepared a
+   * reboot, and that the node was found still running in the same boot.
+   */
+  | {
+      readonly type: 'loan.returned';
+      readonly loan: TemporaryChange;
+      readonly detail?: string;
+      readonly gone?: true;
+      readonly rebootCalledOff?: true;
+    }
   /**
    * Records which health checks each guest passed before it was restarted. `turn` is the name of the node or other machine that is being
    * patched, which is what causes the restart.

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
-import type { StepId } from '../../model/plan/step.ts';
+import { buildNodeStepId, type StepId } from '../../model/plan/step.ts';
 
 /** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {
@@ -126,6 +126,16 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         executingNode = event.node;
         // Unfinished steps are retried when the run resumes and may then change something, so they lose their `untouched` flag.
         for (const [index, { untouched: _, ...span }] of steps.entries()) if (isOpen(span)) steps[index] = span;
+        break;
+      }
+      case 'loan.taken':
+      case 'loan.returned': {
+        // A reboot that was called off after the node's OSDs had stopped has changed nothing, unless they are stopped again.
+        if (event.loan.kind !== 'osds-stopped') break;
+        const isCalledOff = event.type === 'loan.returned' && event.rebootCalledOff === true;
+        updateLatestSpan(steps, buildNodeStepId(event.loan.node, 'reboot'), ({ untouched: _, ...span }) =>
+          isCalledOff && isOpen(span) ? { ...span, untouched: true } : span,
+        );
         break;
       }
       case 'run.abandoned':

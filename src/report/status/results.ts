@@ -79,7 +79,7 @@ function listPartialChanges(
     const status = stepStates.get(id)?.status;
     // If a safety check paused the run, the upgrade or reboot command has not been issued, so the step has changed nothing yet.
     const isHeld = phase !== 'running' && paused?.step === id && getPauseCodeProperties(paused.code).gate === true;
-    return isHeld ? 'waiting' : status;
+    return isHeld || stepStates.get(id)?.isCalledOff === true ? 'waiting' : status;
   };
   const upgrade = steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'upgrade') ? (getStatus('upgrade') ?? 'waiting') : undefined;
   const reboot = getStatus('reboot');

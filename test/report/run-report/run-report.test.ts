@@ -365,3 +365,18 @@ test('uses the findings of the check that the plan was based on', () => {
   assert.deepEqual(report(reported).findings, [finding]);
   assert.deepEqual(report(untilReboot).findings, []);
 });
+
+test('does not report a reboot that was called off after its OSDs had stopped', () => {
+  const loan = { kind: 'osds-stopped', node: 'pve2', osds: [2, 3], bootId: 'b2' } as const;
+  const calledOff: readonly TimedEvent[] = [
+    ...untilReboot,
+    [201, { type: 'loan.taken', loan }],
+    [210, { type: 'loan.returned', loan, rebootCalledOff: true }],
+  ];
+  const cancel: TimedEvent = [400, { type: 'run.abandoned', outstanding: [] }];
+  const cancelled = report([...calledOff, cancel]);
+  assert.equal(cancelled.totals.reboots, 0);
+  assert.match(formatRunReport(cancelled, wide), /pve2 +stopped at reboot, 3 of 7 steps done, packages installed, not rebooted\n/);
+  const retried = report([...calledOff, [300, resumed], [310, { type: 'loan.taken', loan }], cancel]);
+  assert.match(formatRunReport(retried, wide), /pve2 +stopped at reboot, .*, not back from its reboot\n/);
+});

@@ -32,7 +32,7 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
       }
       const { problems } = await checkCephRecovery(listOsds(change), false, context);
       if (problems.length > 0) return { yes: false, seen: problems.join('; ') };
-      await context.record({ type: 'loan.returned', loan: change });
+      await context.record({ type: 'loan.returned', loan: change, rebootCalledOff: true });
     }
     if (!awaitsRecovery) return { yes: true };
     const recovery = await checkCephRecovery([], true, context);
