@@ -164,7 +164,7 @@ export function formatSystemdStatusLine(state: RunState): string {
         ? ''
         : others.length === 0
           ? `; ${first.node}: ${formatStepName(first.kind)} (${first.why})`
-          : `; ${formatStepName(first.kind)} on ${[first, ...others].map(({ node }) => node).join(', ')}`;
+          : `; ${formatStepName(first.kind)} on ${[...new Set([first, ...others].map(({ node }) => node))].join(', ')}`;
   return truncateToWidth(toSingleLine(`${formatRunOutcome(state)}${more}`), maxStatusLineWidth);
 }
 

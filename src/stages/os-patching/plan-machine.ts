@@ -3,6 +3,7 @@
  * This file performs no I/O.
  */
 import { packageNeedsReboot } from '../../clients/apt/dpkg.ts';
+import { describeRebootFlag } from '../../model/cluster/boot.ts';
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
@@ -60,7 +61,7 @@ export function listDueRestartReasons(
 ): readonly string[] {
   const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
   return [
-    ...(rebootRequiredBy.length === 0 ? [] : [`required by ${rebootRequiredBy.join(', ')}`]),
+    ...(rebootRequiredBy.length === 0 ? [] : [describeRebootFlag(rebootRequiredBy)]),
     ...(since.length === 0 ? [] : [`${since.join(', ')} installed since the last boot`]),
   ];
 }

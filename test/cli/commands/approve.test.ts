@@ -72,7 +72,7 @@ test('moved_packages: go-on refuses a reboot that was not approved', async () =>
   apt.unseen.push(...pending);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*gone: pve3: steps: /);
+  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*new: pve3: steps: [^;]*reboot/);
 });
 
 test('uses an approval for one run only, wherever that run was killed while consuming it', async () => {
