@@ -10,7 +10,7 @@ import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { isRunOver, type MachinePatchOutcome, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
-import { formatDateTime } from '../terminal/time-format.ts';
+import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, wasMachineSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
@@ -72,7 +72,7 @@ function describeAppliedChanges(
 /** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
 function listPartialChanges(
   { node, stage = 'pve', steps }: MachineStatusRow,
-  { steps: stepStates, phase, paused }: RunState,
+  { steps: stepStates, phase, paused, lastAtMs }: RunState,
 ): readonly string[] {
   const getStatus = (kind: string) => {
     const id = `${stage}/${node}/${kind}`;
@@ -86,8 +86,22 @@ function listPartialChanges(
   return [
     ...(upgrade === undefined
       ? []
-      : [{ done: 'packages installed', 'in-flight': 'packages may be partly installed', waiting: 'packages unchanged' }[upgrade]]),
-    ...(reboot === undefined ? [] : [{ done: 'rebooted', 'in-flight': 'not back from its reboot', waiting: 'not rebooted' }[reboot]]),
+      : [
+          {
+            done: 'packages installed',
+            'in-flight': phase === 'running' ? 'installing packages' : 'packages may be partly installed',
+            waiting: 'packages unchanged',
+          }[upgrade],
+        ]),
+    ...(reboot === undefined
+      ? []
+      : [
+          {
+            done: 'rebooted',
+            'in-flight': phase === 'running' ? 'rebooting' : `not back from its reboot as of ${formatTimeOfDay(lastAtMs)}`,
+            waiting: 'not rebooted',
+          }[reboot],
+        ]),
   ];
 }
 
@@ -241,6 +255,7 @@ export function formatStepName(kind: string): string {
 }
 
 export function formatPauseTitle({ code }: RecordedPause): string {
+  if (code === 'asked') return 'Paused on request';
   return describePauseWaitCondition(code) === 'you'
     ? 'Your action is needed'
     : `The run is waiting for ${describePauseWaitCondition(code)}`;
@@ -262,7 +277,8 @@ export function listPauseDetails(
     ['seen', seen],
     ['next', next],
     ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes)] as const]),
-    ...(guestsDown.length === 0 ? [] : [['down', guestsDown.join(', ')] as const]),
+    // A paused run does not watch the cluster, so the guests may have been started since.
+    ...(guestsDown.length === 0 ? [] : [['down', `${guestsDown.join(', ')} (as of ${formatTimeOfDay(atMs)})`] as const]),
   ];
 }
 

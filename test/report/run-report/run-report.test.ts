@@ -258,7 +258,7 @@ test('lists stopped guests first in the report and message of a paused run', () 
   const pause = untilPaused.slice(-1);
   const down = [...untilPaused.slice(0, -1), ...shutdown, ...pause];
   assert.deepEqual(report(down).down, ['vm 9 (license) of pve2']);
-  assert.match(formatRunReport(report(down), wide), /\n {2}down {3}vm 9 \(license\) of pve2\n/);
+  assert.match(formatRunReport(report(down), wide), /\n {2}down {3}vm 9 \(license\) of pve2 \(as of \d\d:\d\d\)\n/);
   assert.deepEqual(buildMessages(down).at(-1)?.facts[2], { name: 'not running now', value: 'vm 9 (license) of pve2' });
   const again: readonly TimedEvent[] = [
     [90, { type: 'guest.leaving', vmid: 9, kind: 'qemu', title: 'vm 9 (license)', from: 'pve2', to: 'pve2', how: 'start' }],
@@ -378,5 +378,5 @@ test('does not report a reboot that was called off after its OSDs had stopped', 
   assert.equal(cancelled.totals.reboots, 0);
   assert.match(formatRunReport(cancelled, wide), /pve2 +stopped at reboot, 3 of 7 steps done, packages installed, not rebooted\n/);
   const retried = report([...calledOff, [300, resumed], [310, { type: 'loan.taken', loan }], cancel]);
-  assert.match(formatRunReport(retried, wide), /pve2 +stopped at reboot, .*, not back from its reboot\n/);
+  assert.match(formatRunReport(retried, wide), /pve2 +stopped at reboot, .*, not back from its reboot as of 04:06\n/);
 });
