@@ -5,15 +5,15 @@ import * as fc from 'fast-check';
 import { configSchema } from '../../src/config/schema.ts';
 import { addInventoryToMetrics } from '../../src/metrics/inventory-metrics.ts';
 import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
-import type { Inventory, InventoryRow } from '../../src/model/inventory/inventory.ts';
+import type { Inventory, InventoryRow, UpdateReading } from '../../src/model/inventory/inventory.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { runFakeCli } from '../cli/fake-environment.ts';
-import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
+import { buildGuestRow, buildInventory, buildNodeRow, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
 
 const dayMs = 86_400_000;
 type Problem = (row: InventoryRow) => InventoryRow;
 const withReading =
-  (changes: Parameters<typeof buildReading>[0]): Problem =>
+  (changes: Partial<UpdateReading>): Problem =>
   (row) =>
     row.reading === undefined ? row : { ...row, reading: { ...row.reading, ...changes } };
 
