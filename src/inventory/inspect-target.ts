@@ -26,6 +26,9 @@ import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { isHaManagedContainer } from '../stages/os-patching/plan-machine.ts';
 import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
 import { addSkipReason, type InventoryTarget } from './targets.ts';
+import { markChangesNamingCves } from '../model/cves/security-selection.ts';
+import { getPackageChangeKey, indexByPackageChange } from '../model/cves/source-updates.ts';
+import { addCveFixesToRow, readMachineCves, type MachineCves } from './cves.ts';
 
 export interface InspectionContext {
   readonly runtime: Runtime;
@@ -33,6 +36,10 @@ export interface InspectionContext {
   readonly distroInfo: SupportEndDates;
   /** If true, the package lists are refreshed first. */
   readonly fetchLists: boolean;
+  /** If true, the changelogs that are not cached are downloaded. */
+  readonly fetchChangelogs: boolean;
+  /** The machine's row in the stored inventory. */
+  readonly previous?: InventoryRow | undefined;
 }
 
 export interface InspectedTarget {
@@ -49,7 +56,7 @@ export async function inspectTarget(target: InventoryTarget, context: Inspection
 
 async function inspectNode(
   { row: listed, host, node }: Extract<InventoryTarget, { kind: 'node' }>,
-  { runtime, fetchLists }: InspectionContext,
+  { runtime, fetchLists, fetchChangelogs, previous }: InspectionContext,
 ): Promise<InventoryRow> {
   if (!node.host.answered) return { ...listed, readError: `it does not answer: ${node.host.why}` };
   const { facts } = node.host;
@@ -65,10 +72,11 @@ async function inspectNode(
     runQueries(hostShell, { updatedAtMs: lastAptUpdateTimeQuery }),
   ]);
   if (!pending.known) return { ...row, readError: `cannot read its pending updates: ${pending.why}` };
+  const { changelogs, fixes } = await readMachineCves(hostShell, pending.value, previous, runtime.ports, fetchChangelogs);
   const reasons = listCurrentRebootReasons(facts);
   const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
   const reading: UpdateReading = {
-    ...describePackages(pending.value, runtime.config, runtime.ports.clock.now()),
+    ...describePackages(pending.value, changelogs, runtime.config, runtime.ports.clock.now()),
     listsFetchedAtMs: resolvePackageListTime(getPackageListsFetchedAtMs({ fetched, updatedAtMs }), row.lastListRefresh),
     heldPackages: valueOrDefault(aptHolds, []),
     restartReasons:
@@ -76,14 +84,14 @@ async function inspectNode(
         ? knownValue(reasons)
         : mapQueryResult(combineQueryResults({ kernel, rebootRequired, changedSinceBoot }), () => []),
   };
-  return { ...row, reading };
+  return addCveFixesToRow({ ...row, reading }, fixes);
 }
 
 async function inspectGuestOrMachine(
   target: Extract<InventoryTarget, { kind: 'machine' }>,
   context: InspectionContext,
 ): Promise<InspectedTarget> {
-  const { runtime, cluster, fetchLists } = context;
+  const { runtime, cluster, fetchLists, fetchChangelogs, previous } = context;
   const { machine, host } = target;
   const hostShell = { shell: runtime.ports.shell, host };
   const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
@@ -107,13 +115,23 @@ async function inspectGuestOrMachine(
   }
 
   const apt = nonApt === undefined ? await runQueries(hostShell, { ...packageListAgeQueries, held: heldPackagesQuery }) : undefined;
+  const { changelogs, fixes } =
+    nonApt === undefined
+      ? await readMachineCves(hostShell, observed.available, previous, runtime.ports, fetchChangelogs)
+      : { changelogs: [], fixes: [] };
   const reading: UpdateReading = {
-    ...describePackages(observed.available, getEffectiveMachineConfig(machine, runtime.config), nowMs, nonApt?.marksSecurityUpdates),
+    ...describePackages(
+      observed.available,
+      changelogs,
+      getEffectiveMachineConfig(machine, runtime.config),
+      nowMs,
+      nonApt?.marksSecurityUpdates,
+    ),
     listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
     heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),
     restartReasons: knownValue(observed.restart),
   };
-  return { patchStatus, row: { ...row, reading } };
+  return { patchStatus, row: addCveFixesToRow({ ...row, reading }, fixes) };
 }
 
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {
@@ -137,11 +155,14 @@ async function refreshLists(row: InventoryRow, hostShell: HostShell, argv: Argv,
 }
 
 function describePackages(
-  available: PackageSet,
+  unmarked: PackageSet,
+  changelogs: MachineCves['changelogs'],
   { upgrade, upgrade_also }: Config,
   nowMs: number,
   marksSecurityUpdates?: boolean,
 ): Pick<UpdateReading, 'readAtMs' | 'updates' | 'keptBack'> {
+  const available = markChangesNamingCves(unmarked, changelogs);
+  const changelogsByChange = indexByPackageChange(changelogs);
   const selected = upgrade === 'security' ? new Set(selectSecurityUpdates(available, upgrade_also)) : undefined;
   const updates = available.changes.map((change) => {
     const { name, from, to } = change;
@@ -153,6 +174,7 @@ function describePackages(
       to,
       class: classifyUpdate(change, marksSecurityUpdates),
       firstSeenAtMs: nowMs,
+      ...omitUndefined({ cves: changelogsByChange.get(getPackageChangeKey(change))?.cves }),
       ...(isSkipped ? { skippedByConfig: true as const } : {}),
     };
   });

@@ -45,7 +45,13 @@ export async function collectInventory(
   const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
   const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
   const listRefreshTimes = listPackageListRefreshTimes(lastRun);
-  const context: InspectionContext = { runtime, cluster, fetchLists, distroInfo: await readDistroInfo(runtime, cluster) };
+  const context: InspectionContext = {
+    runtime,
+    cluster,
+    fetchLists,
+    fetchChangelogs: fetchLists,
+    distroInfo: await readDistroInfo(runtime, cluster),
+  };
   const slots = createSemaphore(maxConcurrentInspections);
 
   const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
@@ -55,7 +61,9 @@ export async function collectInventory(
     const listed = addRunRecords(target.row, previousRow, history, listRefreshTimes);
     const release = await slots.acquire();
     try {
-      const result = await runOrReturnSkipReason(listed.title, runtime, () => inspectTarget({ ...target, row: listed }, context));
+      const result = await runOrReturnSkipReason(listed.title, runtime, () =>
+        inspectTarget({ ...target, row: listed }, { ...context, previous: previousRow }),
+      );
       const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
       return { ...inspected, row: mergeInventoryRow(inspected.row, previousRow) };
     } finally {

@@ -55,7 +55,7 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
       lastListRefresh: fresh.lastListRefresh ?? previous.lastListRefresh,
       lastPatchedAtMs: patchTimesMs.length === 0 ? undefined : Math.max(...patchTimesMs),
     }),
-    cveFixes: previous.cveFixes,
+    cveFixes: reading === undefined ? previous.cveFixes : fresh.cveFixes,
   };
 }
 
@@ -65,7 +65,7 @@ function mergeUpdate(update: PendingUpdate, before: PendingUpdate | undefined): 
   const { firstSeenAtMs, cves } = before;
   // A newer version includes the fixes of the version that it replaces.
   const kept = { ...update, firstSeenAtMs, class: before.class === 'security' ? before.class : update.class };
-  return before.to === update.to ? { ...kept, ...omitUndefined({ cves }) } : kept;
+  return before.to === update.to ? { ...omitUndefined({ cves }), ...kept } : kept;
 }
 
 /** Records today's number of security updates. A later refresh on the same day replaces the entry. */

@@ -1,0 +1,70 @@
+/** Adds CVEs to the inventory: those that the pending updates name, and how far earlier fixes have got. */
+import type { HostShell } from '../clients/core/command.ts';
+import { readChangelogCache } from '../engine/cves/changelog-cache.ts';
+import { readCodeInUse } from '../engine/cves/code-in-use.ts';
+import { fetchPendingCves, readCachedCves } from '../engine/cves/pending-cves.ts';
+import { advanceCveFixes, listPendingCveFixes } from '../model/cves/fix-state.ts';
+import type { SourceUpdateCves } from '../model/cves/source-updates.ts';
+import type { CveFix, InventoryRow, UpdateReading } from '../model/inventory/inventory.ts';
+import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
+import { knownValue, valueOrDefault } from '../model/query-result.ts';
+import { formatShortList } from '../model/text/format.ts';
+import type { Ports } from '../ports/ports.ts';
+import { readKeptBackChanges } from './kept-back.ts';
+
+export interface MachineCves {
+  /** What the changelogs of the pending updates name. An update whose changelog was never requested has no entry. */
+  readonly changelogs: readonly SourceUpdateCves[];
+  readonly fixes: readonly CveFix[];
+}
+
+/**
+ * Reads the CVEs of a machine that uses apt.
+ *
+ * @param previous - The machine's row in the stored inventory.
+ * @param mayDownload - If false, only cached changelogs are used.
+ */
+export async function readMachineCves(
+  hostShell: HostShell,
+  available: PackageSet,
+  previous: InventoryRow | undefined,
+  ports: Pick<Ports, 'store' | 'clock'>,
+  mayDownload: boolean,
+): Promise<MachineCves> {
+  const machine = hostShell.host.name;
+  const changes = [...available.changes, ...(await readKeptBackChanges(hostShell, available.keptBack))];
+  const changelogs = mayDownload
+    ? await fetchPendingCves(hostShell, changes, ports, 0)
+    : await readCachedCves(ports.store, machine, changes);
+  const nowMs = ports.clock.now();
+  const offered = listPendingCveFixes(changelogs, nowMs);
+  // With `upgrade: security`, a run can read a changelog and install its package between two refreshes.
+  const readSince = (await readChangelogCache(ports.store, machine)).filter(
+    ({ readAtMs }) => readAtMs > (previous?.reading?.readAtMs ?? 0),
+  );
+  const earlier = omitDuplicateFixes([...(previous?.cveFixes ?? []), ...listPendingCveFixes(readSince, nowMs)]);
+  const offeredKeys = new Set(offered.map(getFixKey));
+  const facts = earlier.every((fix) => offeredKeys.has(getFixKey(fix))) ? undefined : await readCodeInUse(hostShell);
+  const pendingPackages = new Set([...available.changes.map(({ name }) => name), ...available.keptBack].map(stripArchitecture));
+  return { changelogs, fixes: advanceCveFixes(earlier, { offered, pendingPackages, facts, nowMs }) };
+}
+
+function getFixKey({ package: source, version }: CveFix): string {
+  return `${source} ${version}`;
+}
+
+function omitDuplicateFixes(fixes: readonly CveFix[]): readonly CveFix[] {
+  const keys = fixes.map(getFixKey);
+  return fixes.filter((fix, index) => keys.indexOf(getFixKey(fix)) === index);
+}
+
+/** A fix that is installed but not running becomes a reason for a restart, so that the machine does not count as up to date. */
+export function addCveFixesToRow(
+  { reading, ...row }: InventoryRow & { readonly reading: UpdateReading },
+  cveFixes: readonly CveFix[],
+): InventoryRow {
+  const sources = [...new Set(cveFixes.flatMap((fix) => (fix.state === 'installed' ? fix.package : [])))];
+  if (sources.length === 0) return { ...row, reading, cveFixes };
+  const reasons = [...valueOrDefault(reading.restartReasons, []), `the CVE fixes for ${formatShortList(sources)} may not be in use yet`];
+  return { ...row, reading: { ...reading, restartReasons: knownValue(reasons) }, cveFixes };
+}
