@@ -98,7 +98,7 @@ export function describeNodePlan(
   tracks: readonly NodePlan[],
   stats = buildStepDurationStats([]),
 ): MachinePlanDescription {
-  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], stats) };
+  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], listUnmovableGuests(nodePlan, tracks), stats) };
 }
 
 export function describeMachinePlan({ node, steps, gets, note }: MachinePlan): MachinePlanDescription {
@@ -124,12 +124,34 @@ function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number
   ]);
 }
 
-function listNodeFacts(nodePlan: NodePlan, previous: NodePlan | undefined, stats: StepDurationStats): readonly string[] {
+/** Lists the guests that proxroll would have to migrate but has found no target for. The preflight checks report why. */
+function listUnmovableGuests({ guests, out }: NodePlan, tracks: readonly NodePlan[]): readonly GuestEvacuation[] {
+  if (out === undefined) return [];
+  const moved = new Set(tracks.flatMap((nodePlan) => (nodePlan.out ?? []).map(({ title }) => title)));
+  return guests.filter(
+    ({ title, way, memoryBytes }) =>
+      evacuationNeedsTargetNode(way) && way !== 'ha-manager' && memoryBytes !== undefined && !moved.has(title),
+  );
+}
+
+function listNodeFacts(
+  nodePlan: NodePlan,
+  previous: NodePlan | undefined,
+  unmovable: readonly GuestEvacuation[],
+  stats: StepDurationStats,
+): readonly string[] {
   const reasons = nodePlan.rebootReasons.join('; ');
   const cephDaemons = listPlannedCephRestarts(nodePlan.steps);
   return [
     describePackages(nodePlan),
-    ...describeGuests(nodePlan, describeMigrationTargets(nodePlan)),
+    ...describeGuests(
+      { ...nodePlan, guests: nodePlan.guests.filter((guest) => !unmovable.includes(guest)) },
+      describeMigrationTargets(nodePlan),
+    ),
+    ...formatLabelledNames(
+      'cannot move: ',
+      unmovable.map(({ title }) => title),
+    ),
     ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'same reason as above' : reasons}`]),
     ...describeRebootMethod(nodePlan, stats),
     ...(cephDaemons.length === 0 ? [] : [`Ceph restarts after the last node: ${formatCephDaemons(cephDaemons)}`]),
