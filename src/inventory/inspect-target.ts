@@ -10,6 +10,7 @@ import { backupServerPackage } from '../clients/proxmox/backup-server.ts';
 import type { Config } from '../config/schema.ts';
 import { packageListRefreshQuery } from '../engine/planning/refresh-package-lists.ts';
 import type { Runtime } from '../engine/runtime.ts';
+import { formatCephDaemons, listOutdatedCephDaemons } from '../model/cluster/ceph.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { findOsSupportEnd, findProxmoxSupportEnd, type SupportEndDates } from '../model/inventory/end-of-support.ts';
 import type { InventoryRow, PackageListRefreshAttempt, Release, UpdateReading } from '../model/inventory/inventory.ts';
@@ -24,6 +25,7 @@ import { summarizePendingUpdates, type MachineInspection } from '../stages/os-pa
 import { applianceProductsByMachineKind, getEffectiveMachineConfig, type MachineToPatch } from '../stages/os-patching/machine.ts';
 import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { isHaManagedContainer } from '../stages/os-patching/plan-machine.ts';
+import { findPresentCeph } from '../stages/pve/discovery/node-selectors.ts';
 import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
 import { addSkipReason, type InventoryTarget } from './targets.ts';
 import { markChangesNamingCves } from '../model/cves/security-selection.ts';
@@ -56,7 +58,7 @@ export async function inspectTarget(target: InventoryTarget, context: Inspection
 
 async function inspectNode(
   { row: listed, host, node }: Extract<InventoryTarget, { kind: 'node' }>,
-  { runtime, fetchLists, fetchChangelogs, previous }: InspectionContext,
+  { cluster, runtime, fetchLists, fetchChangelogs, previous }: InspectionContext,
 ): Promise<InventoryRow> {
   if (!node.host.answered) return { ...listed, readError: `it does not answer: ${node.host.why}` };
   const { facts } = node.host;
@@ -73,7 +75,12 @@ async function inspectNode(
   ]);
   if (!pending.known) return { ...row, readError: `cannot read its pending updates: ${pending.why}` };
   const { changelogs, fixes } = await readMachineCves(hostShell, pending.value, previous, runtime.ports, fetchChangelogs);
-  const reasons = listCurrentRebootReasons(facts);
+  const ceph = findPresentCeph(cluster);
+  const outdatedCeph = ceph === undefined ? [] : listOutdatedCephDaemons(ceph, node);
+  const reasons = [
+    ...listCurrentRebootReasons(facts),
+    ...(outdatedCeph.length === 0 ? [] : [`old Ceph code in ${formatCephDaemons(outdatedCeph)}`]),
+  ];
   const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
   const reading: UpdateReading = {
     ...describePackages(pending.value, changelogs, runtime.config, runtime.ports.clock.now()),
@@ -82,7 +89,7 @@ async function inspectNode(
     restartReasons:
       reasons.length > 0
         ? knownValue(reasons)
-        : mapQueryResult(combineQueryResults({ kernel, rebootRequired, changedSinceBoot }), () => []),
+        : mapQueryResult(combineQueryResults({ kernel, rebootRequired, changedSinceBoot, ceph: cluster.ceph }), () => []),
   };
   return addCveFixesToRow({ ...row, reading }, fixes);
 }

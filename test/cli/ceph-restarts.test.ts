@@ -64,3 +64,12 @@ test('keeps the digest of a plan when the active manager changes', async () => {
   };
   assert.equal(await readDigest(['pve2', 'pve3']), await readDigest(['pve3', 'pve2']));
 });
+
+test('does not list a node as up to date while its Ceph daemons run old code', async () => {
+  const { program } = await createProgram('{}');
+  const { machines } = JSON.parse((await program.calls(['updates', '--json', '--refresh'])).out) as {
+    machines: readonly { name: string; status: string }[];
+  };
+  const getStatus = (node: string) => machines.find(({ name }) => name === node)?.status;
+  assert.deepEqual([getStatus('pve1'), getStatus('pve2')], ['up-to-date', 'restart-needed']);
+});
