@@ -53,8 +53,12 @@ test('every unit is installed by the package', () => {
 
 test('a package upgrade does not start, stop or restart any unit that executes a run', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
-  assert.equal(calls.length, 7);
-  for (const call of calls) assert.match(call, / --no-start --no-stop-on-upgrade$/);
+  assert.equal(calls.length, 8);
+  // Only the timer of the daily check for updates is started. That check installs nothing.
+  assert.deepEqual(
+    calls.filter((call) => !call.endsWith(' --no-start --no-stop-on-upgrade')),
+    ['\tdh_installsystemd --name=proxroll-updates --no-stop-on-upgrade proxroll-updates.timer'],
+  );
   const touched = text('debian/proxroll.postinst').match(/^[^#\n]*\b(start|stop|restart|try-restart)\b .*proxroll.*/gm) ?? [];
   // The next browser request starts the new version of the web page.
   assert.deepEqual(
@@ -64,11 +68,11 @@ test('a package upgrade does not start, stop or restart any unit that executes a
   for (const line of text('debian/proxroll.prerm').matchAll(/^(\t*)deb-systemd-invoke .*/gm)) assert.equal(line[1], '\t');
 });
 
-test('only what goes on after a reboot is enabled by the package', () => {
+test('the package enables only the daily check for updates and the resumption after a reboot', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
   assert.deepEqual(
     calls.filter((call) => !call.includes(' --no-enable ')).map((call) => /--name=(\S+)/.exec(call)?.[1]),
-    ['proxroll-resume'],
+    ['proxroll-updates', 'proxroll-resume'],
   );
   assert.equal(
     directives('proxroll.service').some((line) => line.startsWith('WantedBy=')),
