@@ -135,7 +135,6 @@ function renderReportTable({ caption, columns, rows, summary, isFolded, footnote
 
 function renderCell(cell: ReportCell, isLong: boolean): SafeHtml | string {
   if (typeof cell === 'string') return isLong ? markup`<span class="why">${cell}</span>` : cell;
-  // The parts are wrapped in one element, because the phone layout puts each cell in a grid next to its column title.
   return markup`<span>${cell.map((part) => {
     if (typeof part === 'string') return markup`${part} `;
     if (part.as === 'line') return markup`<span class="way">${part.text}</span>`;

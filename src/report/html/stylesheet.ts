@@ -60,13 +60,14 @@ footer { margin-top: 3.5rem; padding-top: 1rem; padding-bottom: 3rem; color: var
 @media (max-width: 40rem) { body { font-size: 15px; } main, header, footer { padding-left: 1rem; padding-right: 1rem; } header { padding-top: 1.6rem; } h1 { font-size: 1.6rem; }
    dl.figures { grid-template-columns: repeat(2, 1fr); } .figures dd { font-size: 1.3rem; } .lanes { grid-template-columns: minmax(0, 1fr); gap: .15rem; padding: .8rem; } .bar { margin-bottom: .45rem; } .lane:empty { display: none; } .note dl { grid-template-columns: 1fr; gap: 0; } .note dd { margin-bottom: .4rem; } }
 @media (max-width: 40rem) { table, tbody, tr, th, td { display: block; } thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
-  tr { padding: .7rem .9rem; } tbody tr + tr { border-top: 1px solid var(--line); } tbody tr + tr > * { border-top: 0; }
-  th, td { padding: 0; } tbody th { margin-bottom: .2rem; font-weight: 600; } td { display: grid; grid-template-columns: 7.5rem minmax(0, 1fr); gap: .7rem; padding: .08rem 0; font-size: .9rem; overflow-wrap: anywhere; }
-  td::before { content: attr(data-title); color: var(--soft); font-size: .8125rem; line-height: 1.6; } .figure { text-align: left; white-space: normal; } .why { min-width: 0; }
+  tr { padding: .5rem .8rem; } tbody tr + tr { border-top: 1px solid var(--line); } tbody tr + tr > * { border-top: 0; }
+  th, td { padding: 0; } tbody th { font-weight: 600; } td { display: inline; margin-right: .8rem; font-size: .9rem; overflow-wrap: anywhere; } td:empty { display: none; }
+  td::before { content: attr(data-title) " "; color: var(--soft); font-size: .8125rem; } .figure { display: inline-block; text-align: left; } .why { display: inline; }
+  .scroll { max-height: 24rem; overflow-y: auto; } section { margin: 1.6rem 0; }
   .axis span:nth-last-child(2) { display: none; } }
 @media print { :root { --paper: #fff; --card: #fff; --ink: #000; --soft: #444; --line: #ccc; --accent: #234; color-scheme: light; }
   body { font-size: 10pt; } nav { display: none; } main, header, footer { max-width: none; padding: 0; } header { padding-top: 0; } section { margin: 1.4rem 0; } h2, h3, summary { break-after: avoid; } tr, .note { break-inside: avoid; }
-  .scroll { overflow: visible; border: 0; } thead { display: table-header-group; } th, td { padding: .25rem .5rem; } a { color: inherit; text-decoration: none; }
+  .scroll { max-height: none; overflow: visible; border: 0; } thead { display: table-header-group; } th, td { padding: .25rem .5rem; } a { color: inherit; text-decoration: none; }
   .bar i, .legend i, .bar, .tag, .outcome, .note { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
   details::details-content { content-visibility: visible; block-size: auto; } summary { color: inherit; list-style: none; } @page { margin: 16mm 14mm; } }
 `;

@@ -8,19 +8,38 @@ import { listUnpausedIntervals } from '../../model/time/active-duration.ts';
 import { findStepKindProperties, type StepCategory } from '../../model/plan/step-traits.ts';
 import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
 
+interface StepColour {
+  readonly className: string;
+  readonly label: string;
+  readonly nodeWork?: readonly StepCategory[];
+  /** Matches the step kinds of guests and other machines, which have no category. */
+  readonly machineKinds?: RegExp;
+}
+
 /** Related kinds of steps share a colour, so that the timeline needs only a few colours and stays easy to read. */
-const colourClasses: readonly [name: string, what: string, work: readonly StepCategory[]][] = [
-  ['lists', 'lists and downloads', ['lists and downloads']],
-  ['settings', 'cluster settings', []],
-  ['moves', 'guests moving', ['moving guests away', 'moving guests back']],
-  ['upgrade', 'installing packages', ['installing packages']],
-  ['reboot', 'rebooting', ['reboots']],
-  ['rejoin', 'waiting for healthy nodes', ['waiting for healthy nodes']],
+const stepColours: readonly StepColour[] = [
+  { className: 'lists', label: 'lists and downloads', nodeWork: ['lists and downloads'], machineKinds: /-refresh$/ },
+  {
+    className: 'moves',
+    label: 'guests moving',
+    nodeWork: ['moving guests away', 'moving guests back'],
+    machineKinds: /^(shut|start)-guests$/,
+  },
+  { className: 'upgrade', label: 'installing packages', nodeWork: ['installing packages'], machineKinds: /-upgrade$|^install$/ },
+  { className: 'reboot', label: 'rebooting', nodeWork: ['reboots'], machineKinds: /^(restart|shut-down|start|roll-back)$/ },
+  {
+    className: 'rejoin',
+    label: 'health checks',
+    nodeWork: ['waiting for healthy nodes'],
+    machineKinds: /^(look|precheck|prove|scrape|quiet|calm)$/,
+  },
+  { className: 'settings', label: 'other steps' },
 ];
 
 function getColourClass(kind: string): string {
   const work = findStepKindProperties(kind)?.work;
-  return colourClasses.find(([, , works]) => work !== undefined && works.includes(work))?.[0] ?? 'settings';
+  const matches = ({ nodeWork, machineKinds }: StepColour) => (work === undefined ? machineKinds?.test(kind) : nodeWork?.includes(work));
+  return stepColours.find(matches)?.className ?? 'settings';
 }
 
 /**
@@ -58,7 +77,7 @@ export function renderRunTimelineHtml(report: RunReport, stepsTable: SafeHtml): 
   const used = new Set([...shared, ...nodes.flatMap((node) => node.spans)].map((span) => getColourClass(span.kind)));
   const entry = (colourClass: string, what: string) => markup`<li><i class="${colourClass}"></i>${what}</li>`;
   const legend = [
-    ...colourClasses.filter(([name]) => used.has(name)).map(([name, what]) => entry(name, what)),
+    ...stepColours.filter(({ className }) => used.has(className)).map(({ className, label }) => entry(className, label)),
     ...(pauses.length === 0 ? [] : [entry('pause', 'paused')]),
   ];
   return renderHtmlSection(
