@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { configSchema } from '../../src/config/schema.ts';
+import { writeInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { addInventoryToMetrics } from '../../src/metrics/inventory-metrics.ts';
 import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
-import type { Inventory, InventoryRow, UpdateReading } from '../../src/model/inventory/inventory.ts';
+import { getInventoryRowId, type Inventory, type InventoryRow, type UpdateReading } from '../../src/model/inventory/inventory.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { runFakeCli } from '../cli/fake-environment.ts';
 import { buildGuestRow, buildInventory, buildNodeRow, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
+import { answering } from '../web/page-fixture.ts';
+import { getPageText } from '../web/page-text.ts';
 
 const dayMs = 86_400_000;
 type Problem = (row: InventoryRow) => InventoryRow;
@@ -56,6 +59,16 @@ async function printCommand(inventory: Inventory, ...argv: readonly string[]): P
   return out;
 }
 
+async function openWebPages(inventory: Inventory, ...paths: readonly string[]): Promise<readonly string[]> {
+  const page = await answering([], { sinceMs: inventoryNowMs - Date.now() });
+  try {
+    await writeInventory(page.store, inventory);
+    return await Promise.all(paths.map(async (path) => (await page.get(path)).body));
+  } finally {
+    page.close();
+  }
+}
+
 /** Collects what each output says about the whole inventory and about the machine named `subject`. */
 async function collectClaims(inventory: Inventory) {
   const overview = await printCommand(inventory, 'updates');
@@ -69,7 +82,13 @@ async function collectClaims(inventory: Inventory) {
   };
   const metrics = await formatPrometheusMetrics(addInventoryToMetrics(before, inventory, config, inventoryNowMs));
   const pickLines = (text: string) => text.split('\n').filter((line) => line.includes('subject'));
+  const subjectId = inventory.rows.filter(({ name }) => name === 'subject').map(getInventoryRowId);
+  const [webOverview = '', webDetails = ''] = await openWebPages(inventory, '/?q=subject', `/machines/${subjectId.join()}`);
+  const [webSummary = '', webRow = ''] = webOverview.split('<tbody>');
   return {
+    webSummary,
+    webRow: getPageText(webRow),
+    webDetails,
     headline: overview.split('\n\n')[0] ?? '',
     row: pickLines(overview).join('\n'),
     details: await printCommand(inventory, 'updates', 'subject'),
@@ -83,7 +102,7 @@ async function collectClaims(inventory: Inventory) {
 
 test('every output says up to date if all machines are', async () => {
   for (const [output, text] of Object.entries(await collectClaims(buildInventory([buildNodeRow('subject')]))))
-    assert.match(text, /up.to.date/, output);
+    assert.match(text, /up.to.date/i, output);
 });
 
 test('no output says up to date if one enrolled machine has any problem, and missing data is never 0', async () => {
@@ -93,9 +112,12 @@ test('no output says up to date if one enrolled machine has any problem, and mis
     const others = Array.from({ length: healthy }, (_, index) => buildNodeRow(`pve${index}`));
     const claims = await collectClaims(buildInventory([...others, subject]));
     for (const [output, text] of Object.entries(claims)) assert.doesNotMatch(text, /up.to.date/i, output);
+    assert.doesNotMatch(claims.webSummary + claims.webDetails, /badge good/);
     if (!chosen.some((problem) => missingData.includes(problem))) return;
     assert.doesNotMatch(claims.metrics, / 0$/m);
     assert.doesNotMatch(claims.row, / 0 /);
+    assert.doesNotMatch(claims.webRow, / 0 /);
+    assert.doesNotMatch(getPageText(claims.webSummary), /(updates|needed) 0 /);
     assert.doesNotMatch(claims.jsonRow, /"counts"/);
   });
   await fc.assert(property, { seed: 1, numRuns: 150 });

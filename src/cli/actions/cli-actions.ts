@@ -4,6 +4,7 @@ import { clusterMembersQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { nextTimerStartQuery, proxrollServiceStateQuery, startProxrollService, disableWebUi } from '../../clients/linux/proxroll-units.ts';
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { readApproval, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
 import { fetchPlanChangelogs } from '../../engine/planning/changelogs.ts';
@@ -73,7 +74,9 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     },
     plan: async ({ nodes, onRefresh }) => {
       const planned = await discoverClusterAndBuildPlan(withoutMaintenanceWindows(runtime), nodes, onRefresh);
-      const isFullPlan = nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
+      // The web UI offers to start the newest full plan, so a trial with another configuration file must not count as one.
+      const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
+      const isFullPlan = !isTrial && nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
       await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);
       return planned;
     },

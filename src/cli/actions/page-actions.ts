@@ -41,8 +41,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'facts':
       return { facts: await readFactsForPage(session) };
     case 'look':
-      await buildFreshPlan(await session.connect());
-      return { said: 'The check for updates is complete' };
+      return checkForUpdates(await session.connect());
     case 'pause':
       return pause(session, action.run);
     case 'cancel':
@@ -101,6 +100,13 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
       asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
     }),
   };
+}
+
+/** The plan is made last, so that it matches the package lists that a run would use. */
+async function checkForUpdates(actions: CliActions): Promise<WebUiActionResult> {
+  await actions.refreshInventory();
+  await buildFreshPlan(actions);
+  return { said: 'The check for updates is complete' };
 }
 
 /** Builds a new plan. The package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */

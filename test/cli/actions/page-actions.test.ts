@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { WebUiRootOnlyData, WebUiAction, WebUiActionResult } from '../../../src/web/page-actions.ts';
+import { readInventory } from '../../../src/engine/inventory/inventory-file.ts';
+import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
@@ -13,7 +15,7 @@ const make = (config = '{}', more: { readonly pace?: number } = {}) =>
   SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config, ...more });
 
 async function lookedAt(service: SimulatedProgram): Promise<string> {
-  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The plan is up to date' });
+  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The check for updates is complete' });
   const names = await service.disk.open().list('plans');
   return /-([0-9a-f]{12})\.json$/.exec(names.at(-1) ?? '')?.[1] ?? '';
 }
@@ -234,7 +236,10 @@ test('sets and releases a hold as the user, lists it with node holds, and keeps 
   await service.calls(['hold', 'pve2', '--reason', 'new disk']);
   const answer = await service.wishes({ wish: 'facts' });
   assert.match('facts' in answer ? answer.facts.holds.join('\n') : '', /cluster.*by anna@pam[^]*pve2.*new disk/);
+  assert.equal('facts' in answer && answer.facts.isClusterOnHold, true);
   assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold on the cluster was released' });
+  const withNodeHold = await service.wishes({ wish: 'facts' });
+  assert.equal('facts' in withNodeHold && withNodeHold.facts.isClusterOnHold, false);
   service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
   for (const wish of ['hold', 'unhold'] as const)
     assert.match(refusal(await service.wishes({ wish })), /hold file was created manually, so it was not changed/);
@@ -250,4 +255,15 @@ test('rehearses a node that does not come back without touching the node', async
   );
   assert.equal(service.world.node('pve2').bootId, before);
   assert.match(refusal(await service.wishes({ wish: 'what-if', node: 'pve9' })), /cannot be simulated/);
+});
+
+test('refreshes the inventory and the plan, and keeps that plan after a trial with another configuration', async () => {
+  const service = await make();
+  const store = service.disk.open();
+  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The check for updates is complete' });
+  assert.equal((await readInventory(store)).known, true);
+  const shown = await readNewestFullPlan(store);
+  assert.equal(shown?.plan.tracks.length, 3);
+  await service.calls(['plan', '-c', '/root/trial.yaml']);
+  assert.deepEqual(await readNewestFullPlan(store), shown);
 });
