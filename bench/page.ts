@@ -1,4 +1,4 @@
-/** Measures the web page's server process while one browser watches a run of 16 nodes with 300 guests. */
+/** Measures the web page's server process while one browser watches a run of 64 nodes with 1,000 guests. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -9,12 +9,16 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { inventoryPath, serializeInventory } from '../src/engine/inventory/inventory-file.ts';
+import type { Inventory } from '../src/model/inventory/inventory.ts';
+import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate } from '../test/model/inventory/rows.ts';
 import { getJournalPath } from '../src/engine/journal/journal.ts';
 import { inlineWebAssets } from '../src/web/bundle-assets.mjs';
 import { createSelfSignedCertificate } from '../test/certificate.ts';
 import { startFakeProxmoxLogin, createTicket } from '../test/web/fake-proxmox-login.ts';
 import { readServiceMemorySettings } from './build-outputs.ts';
 import { buildMaxBudget, formatMebibytes, computeMedian, formatSeconds, type Benchmark } from './measurement.ts';
+import { buildLargeClusterState } from './large-cluster.ts';
 import { buildLargeRunEvents, buildJournalText } from './journals.ts';
 
 const run = '20261122-0400-aaaa';
@@ -24,7 +28,7 @@ export const webPageBenchmark: Benchmark = {
   about: 'size, memory and idle CPU usage of the web page, and how quickly it shows a new event',
   measure: async (_args, size) => {
     const [site, earlier, quietMs, rounds] =
-      size === 'tiny' ? [{ nodes: 3, guests: 9 }, 1, 100, 1] : ([{ nodes: 16, guests: 300 }, 10, 30_000, 5] as const);
+      size === 'tiny' ? [{ nodes: 3, guests: 9 }, 1, 100, 1] : ([{ nodes: 64, guests: 1000 }, 10, 30_000, 5] as const);
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
     const login = await startFakeProxmoxLogin();
     const events = buildLargeRunEvents(site, 1);
@@ -37,6 +41,8 @@ export const webPageBenchmark: Benchmark = {
       const before = `202611${String(10 + at)}-0400-aaaa`;
       await writeFileWithFolders(join(folder, 'state', getJournalPath(before)), buildJournalText(before, events));
     }
+    await writeFileWithFolders(join(folder, 'state', inventoryPath), serializeInventory(buildLargeInventory(site)));
+    await writeFile(join(journal, '../snapshot.json'), JSON.stringify(buildLargeClusterState(site), null, 2));
     const { key, cert } = createSelfSignedCertificate();
     await Promise.all([writeFile(join(folder, 'key.pem'), key), writeFile(join(folder, 'cert.pem'), cert)]);
     const { flags, env } = size === 'tiny' ? { flags: [], env: {} } : readServiceMemorySettings();
@@ -76,13 +82,13 @@ export const webPageBenchmark: Benchmark = {
       return [
         {
           what: 'the first view, not compressed',
-          measured: `${(firstView / 1024).toFixed(1)} KiB`,
-          budget: buildMaxBudget(firstView, 20 * 1024, '20 KiB'),
+          measured: `${(firstView / 1000).toFixed(1)} KB`,
+          budget: buildMaxBudget(firstView, 150_000, '150 KB'),
         },
         {
           what: `memory with ${site.nodes} nodes and ${site.guests} guests`,
           measured: formatMebibytes(bytes),
-          budget: buildMaxBudget(bytes, 60 * 1024 ** 2, '60 MiB'),
+          budget: buildMaxBudget(bytes, 100 * 1024 ** 2, '100 MiB'),
         },
         { what: 'its peak', measured: formatMebibytes(peakBytes) },
         { what: 'CPU while a run is quiet', measured: `${(cpu * 100).toFixed(2)} % of a core`, budget: buildMaxBudget(cpu, 0.01, '1 %') },
@@ -95,6 +101,19 @@ export const webPageBenchmark: Benchmark = {
     }
   },
 };
+
+/** Every machine has 40 pending updates. */
+function buildLargeInventory({ nodes, guests }: { readonly nodes: number; readonly guests: number }): Inventory {
+  const nowMs = Date.now();
+  const updates = Array.from({ length: 40 }, (_, index) =>
+    buildUpdate({ name: `package-${index}`, class: index < 10 ? 'security' : 'unclassified' }),
+  );
+  const reading = buildReading({ readAtMs: nowMs, listsFetchedAtMs: { known: true, value: nowMs }, updates });
+  return buildInventory([
+    ...Array.from({ length: nodes }, (_, index) => buildNodeRow(`pve${index + 1}`, { reading })),
+    ...Array.from({ length: guests }, (_, index) => buildGuestRow(100 + index, `guest-${index}`, { reading })),
+  ]);
+}
 
 async function writeFileWithFolders(file: string, text: string): Promise<void> {
   await mkdir(join(file, '..'), { recursive: true });

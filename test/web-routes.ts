@@ -1,5 +1,7 @@
 /** Records the HTTP status that the web page returns to a logged-in root user on each route. */
+import { writeInventory } from '../src/engine/inventory/inventory-file.ts';
 import { answering } from './web/page-fixture.ts';
+import { buildSampleInventory } from './web/sample-inventory.ts';
 import { toJournalEntries, untilPaused } from './report/run-fixtures.ts';
 
 export interface WebRequest {
@@ -17,7 +19,9 @@ const plan = '0123456789ab';
 
 /** Add new routes and forms here, so that the next release records them. */
 export const webRequests: readonly WebRequest[] = [
-  ...['/', '/plan', '/runs', `/runs/${run}`, '/live', '/style.css', '/script.js'].map((path) => ({ path })),
+  ...['/', '/?show=security&q=ssl', '/machines/node/pve1', '/plan', '/runs', `/runs/${run}`, '/live', '/style.css', '/script.js'].map(
+    (path) => ({ path }),
+  ),
   ...[
     { wish: 'look' },
     { wish: 'pause', run },
@@ -38,6 +42,7 @@ export async function probeWebRoutes(requests: readonly WebRequest[]): Promise<r
     // Each request gets its own page, because the page refuses some actions while another is in progress.
     const page = await answering(toJournalEntries(untilPaused));
     try {
+      await writeInventory(page.store, buildSampleInventory(page.now()));
       const { status } = await (form === undefined ? page.get(path) : page.press(form));
       routes.push({ path, ...(form === undefined ? {} : { form }), status });
     } finally {

@@ -20,7 +20,8 @@ export function createPageVisitor(address: string, name: string): PageVisitor {
         headers: { cookie, origin },
         rejectUnauthorized: false,
         agent: false,
-        timeout: 5000,
+        // An action starts a root process, which is slow on a busy machine.
+        timeout: body === undefined ? 5000 : 30_000,
       });
       sent.once('timeout', () => sent.destroy());
       sent.once('error', () => resolve(undefined));

@@ -51,7 +51,7 @@ export interface StateFingerprint {
   readonly inventory: string;
 }
 
-const maxRecentEntries = 25;
+const maxRecentEntries = 20;
 const journalTailBytes = 4096;
 
 /** @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second. */

@@ -103,7 +103,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       else {
         // The action may have changed a hold or an approval. The old data is dropped, so that no page contradicts the answer.
         cached = undefined;
-        await waitBriefly(refreshFacts(request.ticket, request.from));
+        void refreshFacts(request.ticket, request.from);
       }
       return result;
     },

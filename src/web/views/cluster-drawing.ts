@@ -1,6 +1,7 @@
 /** Draws the nodes of the cluster side by side, each with the guests that are on it. */
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { describeStep } from '../../model/plan/step-descriptions.ts';
+import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import type { MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -14,21 +15,40 @@ const maxRoomyNodes = 12;
 /** A node that reboots can take a hundred guests down at once, so even the named guests of a node are limited. */
 const maxHighlightedGuests = 6;
 
+interface NodeCard {
+  readonly node: string;
+  readonly row: MachineStatusRow | undefined;
+  readonly tone: Tone;
+  readonly status: string;
+  readonly guests: readonly MappedGuest[];
+  readonly incoming: readonly MappedGuest[];
+}
+
 /** @param isLive - False if the run is paused or interrupted, in which case nothing keeps the map current. */
 export function renderClusterMap(map: ClusterMap, state: RunState, rows: readonly MachineStatusRow[], isLive: boolean): SafeHtml {
   if (map.nodes.length === 0) return emptyHtml;
-  const isDense = map.nodes.length > maxRoomyNodes;
-  const guestsByNode = map.nodes.map((node) => map.guests.filter((guest) => guest.node === node));
-  const usesDots = isDense || guestsByNode.some(({ length }) => length > maxNamedGuestsPerNode);
-  const cards = map.nodes.map((node, index) => {
+  const cards = map.nodes.map((node): NodeCard => {
     const row = rows.find((other) => other.node === node && other.stage === undefined);
     const [tone, status] = describeNode(row, map.rebootingNodes.includes(node), state, isLive);
-    const incoming = map.guests.filter(({ target }) => target === node);
-    return markup`<li class="node ${tone}"><h3>${node}</h3><p>${capitalizeSentence(status)}</p>${renderProgress(node, row)}${renderGuests(guestsByNode[index] ?? [], incoming, usesDots)}</li>`;
+    const [guests, incoming] = [map.guests.filter((guest) => guest.node === node), map.guests.filter(({ target }) => target === node)];
+    return { node, row, tone, status, guests, incoming };
   });
-  return markup`<h2>Cluster${isLive ? emptyHtml : markup` <span class="soft">as of ${formatTimeOfDay(state.lastAtMs)}</span>`}</h2>
-    <ul class="${isDense ? 'nodes dense' : 'nodes'}">${cards}</ul>
-    ${usesDots ? markup`<p><small>Each square is a guest. Hollow ones are stopped, and round ones are here temporarily.</small></p>` : emptyHtml}`;
+  const heading = markup`<h2>Cluster${isLive ? emptyHtml : markup` <span class="soft">as of ${formatTimeOfDay(state.lastAtMs)}</span>`}</h2>`;
+  if (cards.length <= maxRoomyNodes && cards.every(({ guests }) => guests.length <= maxNamedGuestsPerNode))
+    return markup`${heading}<ul class="nodes">${cards.map((card) => renderCard(card, renderNames(card.guests, card.incoming)))}</ul>`;
+  const legend = markup`<p><small>Each square is a guest. Hollow ones are stopped, and round ones are here temporarily.</small></p>`;
+  if (cards.length <= maxRoomyNodes) return markup`${heading}<ul class="nodes">${cards.map(renderHighlightCard)}</ul>${legend}`;
+  // In a large cluster, the nodes on which something happens are repeated at the top, so that nobody has to search for them.
+  const busy = cards.filter(
+    ({ row, guests, incoming }) =>
+      row?.status === 'working' || row?.status === 'paused' || guests.some(isHighlighted) || incoming.length > 0,
+  );
+  return markup`${heading}<ul class="nodes busy">${busy.slice(0, maxRoomyNodes).map(renderHighlightCard)}</ul>
+    <ul class="nodes dense">${cards.map((card) => renderCard(card, renderDots(card.guests)))}</ul>${legend}`;
+}
+
+function isHighlighted({ state }: MappedGuest): boolean {
+  return state !== 'running' && state !== 'stopped' && state !== 'away';
 }
 
 function describeNode(
@@ -42,32 +62,36 @@ function describeNode(
   const { status, step, done } = row;
   if (status === 'waiting') return ['neutral', 'waiting'];
   if (status === 'left') return ['warn', 'skipped'];
-  if (status === 'done')
-    return done?.left.length === 0 ? ['good', done.rebooted ? 'patched and rebooted' : 'done'] : ['warn', 'done, but work remains'];
+  if (status === 'done') return done?.left.length === 0 ? ['good', 'done'] : ['warn', 'done, but work remains'];
   const activity = step === undefined ? 'working' : describeStep(step.id).activity;
   if (isLive) return ['live', step?.kind === 'reboot' ? 'back from its reboot' : activity];
   return [phase === 'paused' && paused?.code === 'asked' ? 'warn' : 'bad', `stopped at: ${activity}`];
 }
 
-function renderProgress(node: string, row: MachineStatusRow | undefined): SafeHtml {
+function renderCard({ node, row, tone, status }: NodeCard, guests: SafeHtml): SafeHtml {
   const steps = Math.max(1, row?.steps.length ?? 0);
-  return markup`<progress max="${steps}" value="${row?.status === 'done' ? steps : (row?.stepsDone ?? 0)}" aria-label="Progress of ${node}"></progress>`;
+  const stepsDone = row?.status === 'done' ? steps : (row?.stepsDone ?? 0);
+  return markup`<li class="node ${tone}"><h3>${node}</h3><p>${capitalizeSentence(status)}</p><progress max="${steps}" value="${stepsDone}" aria-label="Progress of ${node}"></progress>${guests}</li>`;
 }
 
-function renderGuests(guests: readonly MappedGuest[], incoming: readonly MappedGuest[], usesDots: boolean): SafeHtml {
-  const named = usesDots
-    ? guests.filter(({ state }) => !['running', 'stopped', 'away'].includes(state)).slice(0, maxHighlightedGuests)
-    : guests;
+function renderHighlightCard(card: NodeCard): SafeHtml {
+  const names = renderNames(card.guests.filter(isHighlighted).slice(0, maxHighlightedGuests), card.incoming.slice(0, maxHighlightedGuests));
+  return renderCard(card, markup`${renderDots(card.guests)}${names}`);
+}
+
+function renderDots(guests: readonly MappedGuest[]): SafeHtml {
   const dots = guests.map(
     ({ state, title }) => markup`<i${state === 'running' ? emptyHtml : markup` class="${state}"`} title="${title}"></i>`,
   );
+  return markup`<div class="dots" role="img" aria-label="${pluralize(guests.length, 'guest')}">${dots}</div>`;
+}
+
+function renderNames(guests: readonly MappedGuest[], incoming: readonly MappedGuest[]): SafeHtml {
   const items = [
-    ...named.map((guest) => renderGuest(guest, guest.state, guest.state === 'stopped' ? 'stopped' : guest.activity)),
-    ...incoming.slice(0, maxHighlightedGuests).map((guest) => renderGuest(guest, 'incoming', `arriving from ${guest.node}`)),
+    ...guests.map((guest) => renderGuest(guest, guest.state, guest.state === 'stopped' ? 'stopped' : guest.activity)),
+    ...incoming.map((guest) => renderGuest(guest, 'incoming', `arriving from ${guest.node}`)),
   ];
-  return markup`${usesDots ? markup`<div class="dots" role="img" aria-label="Guests: ${guests.length}">${dots}</div>` : emptyHtml}${
-    items.length === 0 ? emptyHtml : markup`<ul class="guests">${items}</ul>`
-  }`;
+  return items.length === 0 ? emptyHtml : markup`<ul class="guests">${items}</ul>`;
 }
 
 function renderGuest({ name, title, vmid }: MappedGuest, style: string, activity: string | undefined): SafeHtml {

@@ -1,5 +1,5 @@
 /** Renders the overview: the run if there is one, and otherwise what is pending and when the next run starts. */
-import { markup, emptyHtml } from '../../report/html/markup.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { findUnfinishedDisplayedRun, type WebUiViewData } from '../page-data.ts';
 import { checkForUpdatesButton, renderButtons, type WebUiUser } from './buttons.ts';
 import { renderHeading } from './components.ts';
@@ -24,8 +24,14 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
   const isBusy = isCheckRunning(data) || isRunStarting(data);
   const buttons = isBusy ? emptyHtml : renderButtons(viewer, { ...checkForUpdatesButton, isPrimary: !inventory.known });
   const now = markup`${renderInventoryHeading(inventory, data.nowMs, buttons)}
-    <div>${renderStartNotices(data)}${renderRecentRunResult(data)}</div>
+    <div>${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>
     ${renderInventoryTiles(inventory, data.nowMs)}
     <div class="panels">${renderNextRunCard(data, viewer)}${inventory.known ? renderSecurityChart(inventory.value.history, data.nowMs) : emptyHtml}</div>`;
   return { ...emptyHomeSections, now };
+}
+
+/** A run refreshes the inventory only after it has ended, which can take a minute or fail. */
+function renderOutdatedNotice({ stored }: WebUiViewData, inventory: DisplayedInventory): SafeHtml {
+  const isOutdated = inventory.known && inventory.value.refreshedAtMs < (stored.run?.state.lastAtMs ?? 0);
+  return isOutdated ? markup`<p class="note neutral">The figures below were collected before the last run ended.</p>` : emptyHtml;
 }

@@ -71,7 +71,7 @@ function renderFilters(rows: readonly AssessedRow[], selection: TableSelection):
 }
 
 function renderSearch({ isRestricted }: AssessedInventory, { q, show, sort, order }: TableSelection): SafeHtml {
-  const label = isRestricted ? 'Search by name or release' : 'Search by name, package or CVE';
+  const label = isRestricted ? 'Search by name' : 'Search name, package, CVE';
   const hidden = Object.entries({ show, sort, order }).map(
     ([name, value]) => markup`<input type="hidden" name="${name}" value="${value}" />`,
   );

@@ -6,7 +6,7 @@ import { pluralize } from '../../model/text/format.ts';
 import { summarizeTemporaryChangeNotificationFacts } from '../../notifications/message-facts.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts';
-import { formatRunHeadline } from '../../report/status/results.ts';
+import { formatRunHeadline, formatRunOutcome } from '../../report/status/results.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
 import { formatAge } from './components.ts';
@@ -30,8 +30,8 @@ export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtm
 export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
   const state = stored.run?.state;
   if (state === undefined || isProminent(state, nowMs)) return emptyHtml;
-  const { headline, followUps } = summarizeRun(state, stored);
-  return markup`<p class="last-run"><span class="soft">Last run, ${formatAge(state.lastAtMs, nowMs)}:</span> <a href="/runs/${state.run}">${headline}</a>${
+  const { outcome, followUps } = summarizeRun(state, stored);
+  return markup`<p class="last-run"><span class="soft">Last run, ${formatAge(state.lastAtMs, nowMs)}:</span> <a href="/runs/${state.run}">${outcome}</a>${
     followUps.length === 0 ? emptyHtml : markup`, ${pluralize(followUps.length, 'warning')}`
   }</p>`;
 }
@@ -45,6 +45,7 @@ function summarizeRun(state: RunState, { cache }: WebUiStoredData) {
   const { warnings, after, loans, refused } = state;
   return cache('last-run', '', () => ({
     headline: formatRunHeadline(state),
+    outcome: formatRunOutcome(state),
     downtime: formatGuestDowntimes(state),
     followUps: [
       ...(refused === undefined ? [] : [capitalizeSentence(refused)]),

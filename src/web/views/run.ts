@@ -6,9 +6,9 @@ import { pluralize } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { computeRunProgress, formatCurrentRunActivity, formatMigrationProgress } from '../../report/status/progress.ts';
-import { formatCompletedMachineCounts, formatQuorumStatus } from '../../report/status/results.ts';
+import { chooseNodeOrMachineLabel, formatQuorumStatus } from '../../report/status/results.ts';
 import { formatInterruptedRunHeadline } from '../../report/status/status.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { capitalizeSentence, truncateToWidth } from '../../report/terminal/text-layout.ts';
 import { formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { buildClusterMap, type ClusterMap } from '../cluster-map.ts';
 import type { DisplayedRun, WebUiViewData } from '../page-data.ts';
@@ -24,6 +24,8 @@ const ownRebootGraceMs = 15 * 60_000;
 /** Estimating the end time is the slowest part of rendering, and the estimate barely changes between two events. */
 const estimateTtlMs = 10_000;
 const maxListedNames = 3;
+/** The event that announces the plan names every machine. */
+const maxEventLength = 300;
 
 export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer: WebUiUser): HomePageSections {
   const { state, rows, layout } = run;
@@ -183,7 +185,8 @@ function describeOrigin({ cluster, beganAtMs, by }: RunState): string {
 }
 
 function formatProgress({ state, rows }: DisplayedRun): string {
-  return state.plan === undefined || rows.length === 0 ? 'Checking the cluster' : formatCompletedMachineCounts(rows);
+  if (state.plan === undefined || rows.length === 0) return 'Checking the cluster';
+  return `${rows.filter(({ status }) => status === 'done').length} of ${pluralize(rows.length, chooseNodeOrMachineLabel(rows))} done`;
 }
 
 /** Returns the pending request to pause or cancel, unless the run has been resumed since it was made. */
@@ -218,6 +221,9 @@ function toSentence(text: string, { rows }: DisplayedRun): string {
 }
 
 function renderEvents({ recentLog }: DisplayedRun): SafeHtml {
-  const lines = recentLog.map(({ level, text, atMs }) => markup`<li class="${level}"><time>${formatTimeOfDay(atMs)}</time>${text}</li>`);
+  const lines = recentLog.map(
+    ({ level, text, atMs }) =>
+      markup`<li class="${level}"><time>${formatTimeOfDay(atMs)}</time>${truncateToWidth(text, maxEventLength)}</li>`,
+  );
   return markup`<h2>Events</h2><ol class="events">${lines.reverse()}</ol>`;
 }
