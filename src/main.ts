@@ -88,6 +88,16 @@ const environment: CliEnvironment = {
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   page: {
     serve: async () => void (await import('./page-main.ts')),
+    serveDemo: async (options) => {
+      const [{ startWebDemo }, { startLoopbackServer }] = await Promise.all([
+        import('./demo/web-demo.ts'),
+        import('./adapters/network/loopback-server.ts'),
+      ]);
+      const onError = (error: unknown) => environment.err.write(`proxroll: ${String(error)}\n`);
+      const demo = await startWebDemo({ ...options, version, clock, onError });
+      const { url, close } = await startLoopbackServer(demo.handleRequest, onError);
+      return { url, close: () => close().then(demo.stop) };
+    },
     readLine: () => readFirstLine(process.stdin),
     login: (ticket, from, listResources) => verifyLogin({ http: createHttpClient(), clock }, ticket, from, listResources),
   },

@@ -62,6 +62,8 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/web/': [...foundation, 'src/engine/', 'src/report/', 'src/logging/', 'src/notifications/'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/web/http-messages.ts'],
   'src/cli/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/web/'],
+  // The demo has no adapter, so it cannot reach a real cluster.
+  'src/demo/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/web/', 'src/cli/', 'sim/'],
   'sim/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/cli/interfaces.ts'],
 };
 

@@ -23,7 +23,7 @@ export interface FakeCliOptions {
 }
 
 const none = () => Promise.reject(new Error('no page in this test'));
-export const unusedPageHooks: CliEnvironment['page'] = { serve: none, readLine: none, login: none };
+export const unusedPageHooks: CliEnvironment['page'] = { serve: none, serveDemo: none, readLine: none, login: none };
 
 /** Runs one command line. The call fails if the command uses an action that the test did not supply. */
 export async function runFakeCli(

@@ -40,9 +40,10 @@ export async function startWebServer(
     activeRequests += 1;
     response.once('close', () => connections.awaitNextRequest(client));
     const handle = async (): Promise<void> => {
-      const body = await readBody(request);
+      const body = await readRequestBody(request);
       if (body === 'too-long') response.writeHead(413, { connection: 'close' }).end();
-      else if (body !== 'aborted') await connections.whileAnswering(client, () => respond(request, body.text, response, handleRequest));
+      else if (body !== 'aborted')
+        await connections.whileAnswering(client, () => respondToRequest(request, body.text, response, handleRequest));
     };
     void handle()
       .catch((error: unknown) => {
@@ -95,7 +96,7 @@ export async function startWebServer(
   };
 }
 
-async function respond(
+export async function respondToRequest(
   request: IncomingMessage,
   body: string,
   response: ServerResponse,
@@ -135,7 +136,7 @@ async function respond(
   response.end();
 }
 
-async function readBody(request: IncomingMessage): Promise<{ readonly text: string } | 'too-long' | 'aborted'> {
+export async function readRequestBody(request: IncomingMessage): Promise<{ readonly text: string } | 'too-long' | 'aborted'> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   try {

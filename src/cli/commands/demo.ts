@@ -1,31 +1,76 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { withAlternateScreen, createRunView } from '../live-view.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
 import { parseWholeNumberOption } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
+import type { DemoOptions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
+
+declare module '../interfaces.ts' {
+  interface WebUiProcessDependencies {
+    /** Serves the web UI for a simulated cluster on the loopback address. */
+    serveDemo(options: DemoOptions): Promise<{ readonly url: string; close(): Promise<void> }>;
+  }
+}
+
+/** A run in the browser is slower, to leave time for pressing its buttons. */
+const defaultSpeeds = { terminal: 60, web: 15 };
 
 export function addDemoCommand(program: Command, session: CliSession): void {
   program
     .command('demo')
     .description('watch a run on a simulated five-node cluster')
     .option('--seed <number>', 'random seed, for different timings', parseWholeNumberOption, 1)
-    .option('--speed <factor>', 'speed relative to real time; 0 is as fast as possible', parseWholeNumberOption, 60)
+    .option(
+      '--speed <factor>',
+      `speed relative to real time; 0 is as fast as possible (default: ${defaultSpeeds.terminal}, or ${defaultSpeeds.web} with --web)`,
+      parseWholeNumberOption,
+    )
+    .addOption(
+      new Option('--web', 'try the web UI on a simulated cluster; it listens on 127.0.0.1 until you press Ctrl-C').conflicts('json'),
+    )
     .option('--json', 'print the outcome as JSON')
-    .action(async ({ seed, speed, json }: { seed: number; speed: number; json?: true }) => {
-      const { environment } = session;
-      const view = withAlternateScreen(environment.err, createRunView(environment.err, session.globals.debug));
-      const interrupted = new AbortController();
-      const removeListener = environment.onInterrupt(() => interrupted.abort());
-      const interruption = new Promise<undefined>((resolve) => interrupted.signal.addEventListener('abort', () => resolve(undefined)));
-      const outcome = await Promise.race([environment.demo({ seed, speed }, view), interruption]).finally(() => {
-        removeListener();
-        view.end();
-      });
-      if (outcome === undefined) return;
-      if (!json) session.print('');
-      session.exit = printRunOutcome(session, outcome, json === true);
-      const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
-      if (!json) session.printNotice(`\nThat was a simulated cluster. Next, on a node of your own: ${command} (changes nothing)`);
+    .action(
+      async ({
+        seed,
+        json,
+        web,
+        speed = defaultSpeeds[web ? 'web' : 'terminal'],
+      }: {
+        seed: number;
+        speed?: number;
+        json?: true;
+        web?: true;
+      }) => {
+        if (web) return serveWebDemo(session, { seed, speed });
+        const { environment } = session;
+        const view = withAlternateScreen(environment.err, createRunView(environment.err, session.globals.debug));
+        const interrupted = new AbortController();
+        const removeListener = environment.onInterrupt(() => interrupted.abort());
+        const interruption = new Promise<undefined>((resolve) => interrupted.signal.addEventListener('abort', () => resolve(undefined)));
+        const outcome = await Promise.race([environment.demo({ seed, speed }, view), interruption]).finally(() => {
+          removeListener();
+          view.end();
+        });
+        if (outcome === undefined) return;
+        if (!json) session.print('');
+        session.exit = printRunOutcome(session, outcome, json === true);
+        const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
+        if (!json) session.printNotice(`\nThat was a simulated cluster. Next, on a node of your own: ${command} (changes nothing)`);
+      },
+    );
+}
+
+async function serveWebDemo(session: CliSession, options: DemoOptions): Promise<void> {
+  const { environment } = session;
+  const server = await environment.page.serveDemo(options);
+  session.print(`Open ${server.url} in your browser.`);
+  session.printNotice('The cluster is simulated, and nothing on this machine is changed. Press Ctrl-C to stop.');
+  await new Promise<void>((resolve) => {
+    const removeListener = environment.onInterrupt(() => {
+      removeListener();
+      resolve();
     });
+  });
+  await server.close();
 }

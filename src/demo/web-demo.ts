@@ -1,0 +1,109 @@
+/** Connects the real web UI to a simulated cluster, for `proxroll demo --web`. */
+import type { DemoOptions } from '../cli/interfaces.ts';
+import { configSchema } from '../config/schema.ts';
+import { inventoryPath, readInventory, serializeInventory } from '../engine/inventory/inventory-file.ts';
+import type { Clock } from '../ports/clock.ts';
+import { verifyLogin } from '../web/auth/login.ts';
+import type { WebUiRequest, WebUiResponse } from '../web/http-messages.ts';
+import { parseWebUiActionResult, type WebUiActionRequest } from '../web/page-actions.ts';
+import { createWebUiRequestHandler } from '../web/routes.ts';
+import { backdateInventory, demoCluster, getNextSundayRunMs } from './demo-cluster.ts';
+import { demoProxmoxApi, withDemoLogin } from './demo-login.ts';
+import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
+
+export interface WebDemoOptions extends DemoOptions {
+  readonly version: string;
+  /** The real clock, which paces the simulation. */
+  readonly clock: Clock;
+  readonly onError: (error: unknown) => void;
+}
+
+export interface WebDemo {
+  readonly handleRequest: (request: WebUiRequest) => Promise<WebUiResponse>;
+  /** Stops the simulation. */
+  readonly stop: () => Promise<void>;
+}
+
+const tickMs = 50;
+/** A speed of 0 asks for a run that is as fast as possible, and this speed is more than a computer can keep up with. */
+const maxSpeed = 2000;
+/** A button's action takes up to a minute of simulated time, so time passes at least this fast until it has been answered. */
+const actionSpeed = 40;
+const weekMs = 7 * 24 * 3_600_000;
+
+export async function startWebDemo({ seed, speed, version, clock, onError }: WebDemoOptions): Promise<WebDemo> {
+  const options = {
+    ...demoCluster,
+    config: configSchema.parse(demoCluster.config),
+    seed,
+    version,
+    getNextTimerStartMs: getNextSundayRunMs,
+    onError,
+  };
+  const node = await prepareNode({ ...options, startMs: clock.now() }, clock);
+  const pageClock: Clock = { now: () => node.clock.now(), elapsed: () => clock.elapsed(), sleep: (ms, signal) => clock.sleep(ms, signal) };
+  let pendingActions = 0;
+  const sendAction = async (request: WebUiActionRequest) => {
+    pendingActions++;
+    const output = await node.runCommand(['page', 'act'], {
+      readLine: () => Promise.resolve(JSON.stringify(request)),
+      login: (ticket, from, listResources) => verifyLogin({ http: demoProxmoxApi, clock: pageClock }, ticket, from, listResources),
+    });
+    pendingActions--;
+    return parseWebUiActionResult(output);
+  };
+
+  const stopped = new AbortController();
+  const simulation = (async () => {
+    while (!stopped.signal.aborted) {
+      const runSpeed = node.isServiceActive ? speed || maxSpeed : 1;
+      await node.clock.pass(tickMs * (pendingActions > 0 ? Math.max(actionSpeed, runSpeed) : runSpeed));
+      await clock.sleep(tickMs, stopped.signal);
+    }
+  })().catch(onError);
+
+  const handleRequest = createWebUiRequestHandler({
+    store: node.disk.open(),
+    http: demoProxmoxApi,
+    clock: pageClock,
+    secret: 'demo',
+    sendAction,
+    isServiceActive: () => Promise.resolve(node.isServiceActive),
+    banner: 'Demo: this cluster is simulated. Try every button.',
+  });
+  return {
+    handleRequest: withDemoLogin(handleRequest),
+    stop: () => {
+      stopped.abort();
+      return simulation;
+    },
+  };
+}
+
+/** Creates a node that looks as if it had been in use: it has last Sunday's run, a month of history and a current plan. */
+async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Promise<SimulatedNode> {
+  const lastSunday = new SimulatedNode({
+    ...options,
+    seed: options.seed + 1,
+    startMs: getNextSundayRunMs(options.startMs - 3_600_000) - weekMs,
+  });
+  await fastForward(lastSunday, lastSunday.startService(), realClock);
+  const node = new SimulatedNode(options);
+  for (const [path, text] of lastSunday.disk.files) if (path !== inventoryPath) node.disk.files.set(path, text);
+  await fastForward(node, node.runCommand(['updates', '--refresh']), realClock);
+  await fastForward(node, node.runCommand(['plan']), realClock);
+  const inventory = await readInventory(node.disk.open());
+  if (!inventory.known) throw new Error(`the demo has no inventory: ${inventory.why}`);
+  node.disk.files.set(inventoryPath, serializeInventory(backdateInventory(inventory.value, lastSunday.clock.now())));
+  return node;
+}
+
+/** Lets simulated time pass until the work is done. Real time passes too, because commands load modules on demand. */
+async function fastForward(node: SimulatedNode, work: Promise<unknown>, realClock: Clock): Promise<void> {
+  let isDone = false;
+  const done = work.finally(() => (isDone = true));
+  while (!isDone) {
+    await node.clock.drive(Promise.race([done, node.clock.sleep(10_000)]));
+    await realClock.sleep(0);
+  }
+}
