@@ -30,6 +30,7 @@ import { getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-sel
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from './node-steps.ts';
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
+import { formatSkippedUpdates } from '../../../model/cves/security-selection.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -128,6 +129,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         describeEarlyShutdown(planned, name, set, cluster, config),
         ...skippedCeph,
+        set.skipped && formatSkippedUpdates(set.skipped),
       ),
     },
   };
