@@ -70,6 +70,11 @@ export const proofCatalog = {
     summary: 'which boot loaders clear a one-time boot entry before booting it, in an emulated machine',
     variants: bothSuites,
   },
+  updates: {
+    usage: 'DEB',
+    summary: 'follows CVEs from pending to running, and shows a held, an excluded and an unreachable node',
+    variants: [['trixie']],
+  },
   'soft-reboot': {
     usage: 'DEB',
     summary: 'upgrades only libc6, so the nodes restart userspace and keep their kernels running',

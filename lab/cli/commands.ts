@@ -24,6 +24,7 @@ import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { LabRequest } from './request.ts';
 import type { Verdict } from '../verification/verdict.ts';
+import { proveUpdates } from '../updates/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
@@ -39,6 +40,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   apt: (labRun, { deb, suite, only, record }) => proveApt(labRun, deb, suite, only, record === true),
   trouble: (labRun, { deb, only, seed }) => proveFaultInCurrentLab(only[0] ?? '', labRun, deb, seed),
   page: provePage,
+  updates: proveUpdates,
   loaders: (_labRun, { suite, record }) => proveLoaders(suite, record === true),
   'soft-reboot': proveSoftReboot,
   devices: proveDevices,

@@ -9,7 +9,7 @@ export type ReleaseName = 'v1' | 'v2';
 
 export interface PackageFile {
   readonly path: string;
-  readonly text: string;
+  readonly text: string | Buffer;
   readonly executable?: boolean;
 }
 
