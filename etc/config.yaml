@@ -20,7 +20,8 @@
 # (text)
 #time_zone: local
 
-# Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests.
+# Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests. An excluded
+# node may be switched off, as long as the other nodes keep quorum during each reboot.
 # (list of texts)
 #excluded_nodes: []
 
@@ -161,6 +162,12 @@
 # (one of auto, always, when-rebooting)
 #drain: auto
 
+# How much memory a VM needs on the node that it migrates to. `configured`: its full size, unless it has a lower
+# `balloon` value. `used`: its current usage plus 25 %, for clusters that overcommit memory. A node can then run
+# out of memory if its VMs grow during the run.
+# (one of configured, used)
+#vm_memory: configured
+
 # Move guests back to their node when it is healthy again. HA guests go back according to their HA rules; if
 # failback is switched off, proxroll moves them back.
 # (true or false)
@@ -253,6 +260,14 @@
 # root; `proxroll config sudoers` prints the rule that it needs.
 # (text)
 #ssh_user: root
+
+# The port on which sshd listens on the other nodes. proxroll does not read root's ssh configuration.
+# (whole number, 1 to 65535)
+#ssh_port: 22
+
+# Overrides `ssh_port` for individual nodes, such as `pve3: 2222`.
+# (mapping to whole number, 1 to 65535)
+#ssh_port_by_node: {}
 
 # Private keys for ssh. If empty: root's own keys, which Proxmox VE uses as well (`/root/.ssh/id_rsa`,
 # `/root/.ssh/id_ed25519`).

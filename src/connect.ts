@@ -34,6 +34,7 @@ import { buildNodeDownAlertCurlConfig } from './notifications/delivery.ts';
 import type { Runtime } from './engine/runtime.ts';
 import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
+import { getNodeSshPort } from './config/node-settings.ts';
 
 interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly version: string;
@@ -64,7 +65,7 @@ export async function connect(
   const random = createSystemRandom();
   const local = createLocalShell({ clock });
   const keyFiles = config.ssh_keys.length > 0 ? config.ssh_keys : clusterPrivateKeyFiles;
-  const ssh = createSshShell({ clock, random, user: config.ssh_user, keyFiles });
+  const ssh = createSshShell({ clock, random, user: config.ssh_user, keyFiles, getNodePort: (node) => getNodeSshPort(config, node) });
   const shell = createClusterShell({
     local,
     ssh,
@@ -96,6 +97,7 @@ export async function connect(
     logins: loaded.logins,
     sessions: new Map(),
     ...(globals.renew === true ? { renew: true } : {}),
+    ...omitUndefined({ previewAcceptedIds: globals.accept }),
     version,
     stages: patchRunStages,
     onBug: createUnexpectedErrorLogger(log),

@@ -18,6 +18,8 @@ export interface Fault {
 /** An operator's action on proxroll itself. `terminates` stands for `systemctl stop proxroll`. */
 export type OperatorAction =
   | { readonly kind: 'pauses' | 'pauses-after-node' | 'stops' | 'resumes' | 'abandons' | 'terminates' }
+  /** The operator starts or resumes the run with `--accept` for each of these ids. */
+  | { readonly kind: 'accepts'; readonly ids: readonly string[] }
   /** proxroll reads the new configuration at its next start. */
   | { readonly kind: 'edits-config'; readonly config: Readonly<Record<string, unknown>> }
   /** The operator starts a second proxroll on another node. */

@@ -122,6 +122,9 @@ export const operatorFaultSyntax = [
   defineFaultSyntax({ person: z.literal('edits-config'), config: z.record(z.string(), z.unknown()) }, ({ config }) =>
     operatorFaults.acts({ kind: 'edits-config', config }),
   ),
+  defineFaultSyntax({ person: z.literal('accepts'), findings: z.array(z.string()).min(1) }, ({ findings }) =>
+    operatorFaults.acts({ kind: 'accepts', ids: findings }),
+  ),
   defineFaultSyntax({ person: z.enum(['pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates']) }, ({ person }) =>
     operatorFaults.acts({ kind: person }),
   ),
@@ -137,6 +140,8 @@ function describeOperatorAction(action: OperatorAction): string {
       return 'a person: proxroll stop';
     case 'resumes':
       return 'a person: proxroll resume';
+    case 'accepts':
+      return `a person accepts ${action.ids.join(', ')}`;
     case 'abandons':
       return 'a person: proxroll cancel';
     case 'terminates':

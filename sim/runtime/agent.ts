@@ -26,6 +26,8 @@ export interface SimAgentOptions<T> {
   /** The HTTP services that the agent can reach. */
   readonly http?: SimHttp;
   readonly hooks?: readonly ShellHooks[];
+  /** Returns the SSH port that the agent is configured to use for a node. */
+  readonly getSshPort?: (node: string) => number;
   /** Decides whether a normal exit is final. If it is not, the agent waits to be started again. */
   readonly isOver?: (value: T) => boolean;
   /** The agent restarts this long after its own node has booted. */
@@ -75,12 +77,12 @@ export class SimAgent<T> {
   }
 
   start(): void {
-    const { world, ownNode, hooks = [], main, isOver } = this.#options;
+    const { world, ownNode, hooks = [], main, isOver, getSshPort = () => 22 } = this.#options;
     if (this.#retired || this.alive || !world.node(ownNode).alive) return;
     this.starts++;
     const counting: ShellHooks = { before: () => void this.calls++ };
     const allHooks = [counting, ...hooks];
-    const shell = createSimShell(world, { ownNode, hooks: allHooks });
+    const shell = createSimShell(world, { ownNode, hooks: allHooks, getSshPort });
     const store = this.disk.open();
     const instance = { shell, store };
     this.#instance = instance;

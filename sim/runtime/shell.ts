@@ -45,6 +45,7 @@ export interface SimShellOptions {
   readonly ownNode: string;
   /** The hooks are consulted in this order for every call, and the first verdict wins. */
   readonly hooks?: readonly ShellHooks[];
+  readonly getSshPort?: (node: string) => number;
 }
 
 export interface SimShell extends Shell {
@@ -56,7 +57,7 @@ export interface SimShell extends Shell {
 /** SSH keepalives close a silent connection after this long. */
 const keepaliveMs = 60_000;
 
-export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOptions): SimShell {
+export function createSimShell(world: World, { ownNode, hooks = [], getSshPort = () => 22 }: SimShellOptions): SimShell {
   let calls = 0;
   let dead = false;
   const own = world.node(ownNode);
@@ -128,7 +129,7 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
         );
         return;
       }
-      const refused = findConnectionFailure(world, own, node);
+      const refused = findConnectionFailure(world, own, node, getSshPort);
       if (refused !== undefined) {
         world.timers.after(refused.afterMs, () => failInTransit(refused.kind, refused.detail));
         return;
@@ -279,12 +280,19 @@ interface ConnectionFailure {
 }
 
 /** Returns why a connection fails and how long that takes. A frozen host accepts the connection, so the call times out instead. */
-function findConnectionFailure(world: World, own: SimNode, node: SimNode | undefined): ConnectionFailure | undefined {
+function findConnectionFailure(
+  world: World,
+  own: SimNode,
+  node: SimNode | undefined,
+  getSshPort: (node: string) => number,
+): ConnectionFailure | undefined {
   if (node === undefined) return { kind: 'unreachable', detail: 'no such host', afterMs: world.latencies.localMs };
   if (node === own) return undefined;
   const { sshMs, unreachableMs } = world.latencies;
   if (node.power === 'off' || node.cut || own.cut)
     return { kind: 'unreachable', detail: `connect to ${node.address} port 22: no route to host`, afterMs: unreachableMs };
+  if (node.spec.sshPort !== undefined && node.spec.sshPort !== getSshPort(node.name))
+    return { kind: 'unreachable', detail: `SSH connection to ${node.address}:${getSshPort(node.name)} refused`, afterMs: sshMs };
   if (node.hung) return undefined;
   if (node.login === 'host-key') return { kind: 'host-key', detail: 'the host key is not the one the cluster knows', afterMs: sshMs };
   // authorized_keys is stored on pmxcfs, so nobody can log in while pmxcfs is not mounted.

@@ -20,6 +20,16 @@ export async function prepareRunTrigger(
   processContext: AgentProcessContext,
   log: (line: string) => void,
 ): Promise<RunTrigger> {
+  const trigger = await approveAndChooseTrigger(site, processContext, log);
+  const { accept } = processContext;
+  return trigger.kind === 'operator' && accept !== undefined ? { ...trigger, accept } : trigger;
+}
+
+async function approveAndChooseTrigger(
+  site: Runtime,
+  processContext: AgentProcessContext,
+  log: (line: string) => void,
+): Promise<RunTrigger> {
   const { store, clock } = site.ports;
   const { approved, only, trigger: kind = 'operator' } = processContext;
   if (approved === undefined && kind === 'operator') return { kind };

@@ -21,6 +21,7 @@ import { ActionScheduler } from './action-scheduler.ts';
 import type { ScenarioEnding, AgentExit, ResumePolicy, ScenarioRunOptions } from './runner-types.ts';
 import { SimulationStuckError, VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
+import { getNodeSshPort } from '../../src/config/node-settings.ts';
 
 /** The program under test. It is called once for each agent process. */
 export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;
@@ -32,6 +33,8 @@ export interface AgentProcessContext {
   /** If set, the current plan is approved before the run starts. */
   readonly approved?: NonNullable<Scenario['approved']>;
   readonly trigger?: NonNullable<Scenario['trigger']>;
+  /** The ids that the operator passes with `--accept`. */
+  readonly accept?: readonly string[];
   /** Called with each plan that is approved for the timer. */
   readonly onApproval?: (plan: Plan) => void;
   /** Logs a line that belongs to no run, such as the reason why none was started. */
@@ -89,6 +92,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const triggers = new ActionScheduler(scenario.do);
   let stop = new AbortController();
   let { config } = scenario;
+  /** Like the options of a real run, these ids are passed to every later process. */
+  let accept: readonly string[] | undefined;
   /** The outcome of the last process, while the scenario still has an operator action to come. */
   let waiting: ScenarioEnding | undefined;
   const earlierEndings: ScenarioEnding[] = [];
@@ -122,6 +127,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(start, logRequestError);
         return;
       }
+      case 'accepts':
+        accept = action.ids;
+        // At the start of a scenario, the first process is about to be started anyway.
+        if (agent.starts > 0) person({ kind: 'resumes' });
+        return;
       case 'edits-config':
         config = action.config;
         return;
@@ -138,6 +148,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     clock,
     ownNode: scenario.ownNode,
     hooks,
+    getSshPort: (node) => getNodeSshPort(configSchema.parse(config), node),
     main: async (ports) => {
       // The agent does not restart after its run has finished, because the boot unit finds no `unfinished` file
       // (systemd/proxroll-resume.service).
@@ -153,7 +164,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         say: printAgentLine,
         onEvent,
         onApproval,
-        ...omitUndefined({ approved, trigger }),
+        ...omitUndefined({ approved, trigger, accept }),
       };
       const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
         const why = error instanceof Error ? error.message : String(error);

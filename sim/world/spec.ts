@@ -135,6 +135,8 @@ export interface NodeSpec {
   readonly proxlb?: boolean;
   /** Whether the clock is synchronised, and its offset from the real time. */
   readonly clock?: { readonly synchronised?: boolean; readonly offsetMs?: number };
+  /** The only port on which sshd listens. If omitted, the node answers on whichever port is configured. */
+  readonly sshPort?: number;
   /** The outcome of an SSH login. */
   readonly login?: 'works' | 'host-key' | 'refused';
   readonly off?: boolean;

@@ -53,8 +53,8 @@ export class CliSession {
     return this.environment.connect(this.globals, configSchema.parse({}), 'records');
   }
 
-  setRunScope({ stage: stages, rebootOnly, renew }: NodeAndStageFilterOptions): void {
-    this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew }) };
+  setRunScope({ stage: stages, rebootOnly, renew, accept }: NodeAndStageFilterOptions & Pick<RunRequest, 'accept'>): void {
+    this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew, accept }) };
   }
 
   /** Returns the options of this invocation that affect the run, which excludes `--debug`. */

@@ -64,7 +64,7 @@ export interface ConfigReference {
 
 /** Lists every node and guest that the configuration mentions. Whether they exist can only be checked against the cluster. */
 export function listNodeAndGuestReferences(config: Config): readonly ConfigReference[] {
-  const { excluded_nodes, reboot_by_node, guests, certificates, exporters } = config;
+  const { excluded_nodes, reboot_by_node, ssh_port_by_node, guests, certificates, exporters } = config;
   const machines = listConfiguredMachines(config);
   const guest = (path: readonly string[], to: number | undefined, name?: string): readonly ConfigReference[] =>
     to === undefined ? [] : [{ path, to, name }];
@@ -73,6 +73,7 @@ export function listNodeAndGuestReferences(config: Config): readonly ConfigRefer
   return [
     ...excluded_nodes.map((to, at) => ({ path: ['excluded_nodes', `${at}`], to })),
     ...Object.keys(reboot_by_node).map((to) => ({ path: ['reboot_by_node', to], to })),
+    ...Object.keys(ssh_port_by_node).map((to) => ({ path: ['ssh_port_by_node', to], to })),
     ...Object.keys(guests.by_vmid).flatMap((vmid) => guest(['guests', 'by_vmid', vmid], Number(vmid))),
     ...Object.keys(guests.patch).flatMap((vmid) =>
       guest(['guests', 'patch', vmid], Number(vmid), findGuestConfigByVmid(config, Number(vmid))?.name),
@@ -85,6 +86,11 @@ export function listNodeAndGuestReferences(config: Config): readonly ConfigRefer
     ]),
     ...Object.entries(exporters).flatMap(([kind, { on }]) => on.flatMap((to) => any(['exporters', kind, 'on'], to))),
   ];
+}
+
+/** Returns true if the setting at this path must name a node, and cannot name an entry under `machines`. */
+export function isNodeOnlyReference([key]: readonly string[]): boolean {
+  return key === 'excluded_nodes' || key === 'reboot_by_node' || key === 'ssh_port_by_node';
 }
 
 export interface KnownNodesAndGuests {
@@ -111,7 +117,7 @@ export function findBrokenConfigReferences(config: Config, { nodes, guests }: Kn
       return [{ path, what: `guest ${to} is called ${found.name}, not ${name}${other}` }];
     }
     if (nodes.includes(to)) return [];
-    const isNode = path[0] === 'excluded_nodes' || path[0] === 'reboot_by_node';
+    const isNode = isNodeOnlyReference(path);
     const resolved = findClosestMatch(to, isNode ? nodes : [...machines, ...nodes]);
     const what = isNode ? `no node is called ${to}` : `there is no node and no entry under machines named ${to}`;
     return [{ path, what: `${what}: ${resolved === undefined ? `the nodes are ${nodes.join(', ')}` : `did you mean ${resolved}?`}` }];

@@ -12,7 +12,7 @@ import { guestPatchSchema, holdPathsSchema, machineSchema } from './sections/mac
 import type { WithConfigSource } from './source.ts';
 import { parseQuantity } from './parsing/quantity.ts';
 import { receiverSchema, defaultReceivers, httpUrlSchema } from './sections/receivers.ts';
-import { listNodeAndGuestReferences, explainInvalidMachineName, resolveMachineReferences } from './references.ts';
+import { isNodeOnlyReference, listNodeAndGuestReferences, explainInvalidMachineName, resolveMachineReferences } from './references.ts';
 import {
   absolutePathSchema,
   configEntryNameSchema,
@@ -79,7 +79,9 @@ const keysSchema = z.strictObject({
   excluded_nodes: z
     .array(nodeNameSchema)
     .default([])
-    .describe('Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests.'),
+    .describe(
+      'Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests. An excluded node may be switched off, as long as the other nodes keep quorum during each reboot.',
+    ),
   guests: z
     .strictObject({
       default: z
@@ -195,6 +197,11 @@ const keysSchema = z.strictObject({
     'auto',
     'When a node is emptied. `auto`: before its upgrade, if it will reboot or the packages are known to disturb running guests or the HA manager. `always`: before every upgrade. `when-rebooting`: only right before a reboot. Guests with `shutdown` keep running until right before the reboot, except with `always`.',
   ),
+  vm_memory: enumKey(
+    ['configured', 'used'],
+    'configured',
+    'How much memory a VM needs on the node that it migrates to. `configured`: its full size, unless it has a lower `balloon` value. `used`: its current usage plus 25 %, for clusters that overcommit memory. A node can then run out of memory if its VMs grow during the run.',
+  ),
   return_guests: booleanKey(
     true,
     'Move guests back to their node when it is healthy again. HA guests go back according to their HA rules; if failback is switched off, proxroll moves them back.',
@@ -277,6 +284,16 @@ const keysSchema = z.strictObject({
     .describe(
       'The ssh user on the other nodes. Any user other than root runs all commands with sudo and is as powerful as root; `proxroll config sudoers` prints the rule that it needs.',
     ),
+  ssh_port: integerKey(
+    22,
+    1,
+    65_535,
+    "The port on which sshd listens on the other nodes. proxroll does not read root's ssh configuration.",
+  ),
+  ssh_port_by_node: z
+    .record(nodeNameSchema, z.int().min(1).max(65_535))
+    .default({})
+    .describe('Overrides `ssh_port` for individual nodes, such as `pve3: 2222`.'),
   ssh_keys: z
     .array(absolutePathSchema)
     .default([])
@@ -408,7 +425,7 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
     const why = isPublic
       ? 'must be the machine that runs your own CA, such as ca: 113; public CAs are not supported'
       : explainInvalidMachineName(String(to));
-    if (why !== undefined && path[0] !== 'excluded_nodes' && path[0] !== 'reboot_by_node') addSchemaIssue(context, path, why);
+    if (why !== undefined && !isNodeOnlyReference(path)) addSchemaIssue(context, path, why);
   }
   if (upgrade === 'none' && reboot === 'never')
     addSchemaIssue(context, 'reboot', 'is set to never and upgrade is set to none, so a run would do nothing: change one of them');

@@ -29,6 +29,8 @@ export interface Runtime {
   readonly sessions?: Map<string, object>;
   /** If true, certificates are renewed even if they are not yet due. */
   readonly renew?: true;
+  /** The ids given with `--accept`, for the plan that is shown before a run. The run itself takes them from its trigger. */
+  readonly previewAcceptedIds?: readonly string[];
   /** Resolves when all pending notifications have been sent or have failed. It is missing if no receivers are configured. */
   readonly flushNotifications?: () => Promise<void>;
   /** Called with an unexpected error that fails one machine but not the whole run. */
@@ -70,7 +72,8 @@ export function restrictRuntimeToStages(runtime: Runtime, names: readonly string
 function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
   const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
     ...config,
-    excluded_nodes: all.map(({ name }) => name),
+    // An offline node is not added, because only the administrator may declare that a node is meant to be off.
+    excluded_nodes: all.filter(({ name, online }) => online || config.excluded_nodes.includes(name)).map(({ name }) => name),
   });
   return {
     ...nodes,
@@ -199,5 +202,7 @@ export interface PreflightCheckScope {
   /** The run's own temporary changes, which the checks must not report as problems. */
   readonly loans?: readonly TemporaryChange[];
   readonly only: readonly string[];
+  /** The ids of the findings that are accepted for this run. They are reported as warnings. */
+  readonly accepted?: readonly string[];
   readonly refreshed?: true;
 }

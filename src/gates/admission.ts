@@ -25,6 +25,8 @@ export interface OperatorTrigger {
   readonly plan?: string;
   /** Set by `--now`, which lets the run work outside the maintenance windows. */
   readonly ignoreWindows?: true;
+  /** The ids of the findings to accept for this run (`--accept`). */
+  readonly accept?: readonly string[];
 }
 
 /** The fields of an unfinished run that are needed to decide whether it may resume. */

@@ -25,14 +25,30 @@ export function describeUnsettledPlacementGroups({
  * @param expected The daemons that were running before.
  */
 export function listCephDaemonProblems(expected: readonly CephDaemon[], ceph: PresentCephFacts): readonly string[] {
-  const running = new Set(listRunningCephDaemons(ceph).map(formatCephDaemon));
-  const missing = expected.filter((daemon) => !running.has(formatCephDaemon(daemon)));
+  const missing = listMissingDaemons(expected, ceph);
   const expects = (type: CephDaemon['type']) => expected.some((daemon) => daemon.type === type);
   return [
     ...(missing.length === 0 ? [] : [`${formatCephDaemons(missing)} ${missing.length === 1 ? 'has' : 'have'} not rejoined Ceph`]),
     ...(expects('mgr') && ceph.managers?.active === '' ? ['Ceph has no active manager'] : []),
     ...(expects('mds') ? listDegradedFileSystems(ceph).map((name) => `a metadata server of CephFS ${name} is not active yet`) : []),
   ];
+}
+
+/**
+ * Names the daemons that have not rejoined, if Ceph works without them, so that an administrator may accept their loss. The list is empty
+ * if Ceph has any other problem, or if one of the daemons is an OSD that is still expected to hold data.
+ */
+export function listExpendableCephDaemons(expected: readonly CephDaemon[], ceph: PresentCephFacts): readonly string[] {
+  const missing = listMissingDaemons(expected, ceph);
+  const mayHoldData = ({ type, id }: CephDaemon) =>
+    type === 'osd' && (ceph.osdStates?.some((osd) => `${osd.id}` === id && osd.isIn) ?? true);
+  if (ceph.unsettledPgs > 0 || missing.some(mayHoldData) || listCephDaemonProblems(expected, ceph).length > 1) return [];
+  return missing.map(formatCephDaemon);
+}
+
+function listMissingDaemons(expected: readonly CephDaemon[], ceph: PresentCephFacts): readonly CephDaemon[] {
+  const running = new Set(listRunningCephDaemons(ceph).map(formatCephDaemon));
+  return expected.filter((daemon) => !running.has(formatCephDaemon(daemon)));
 }
 
 /** Lists the file systems that have fewer active metadata servers than they need. */

@@ -69,6 +69,11 @@ export interface RedundancyShortfall {
   readonly problem: string;
   /** True if the volume will reach its baseline once the running sync has finished. */
   readonly isHealing: boolean;
+  /**
+   * Names a multipath device and its number of working paths, such as `mpatha.1`. It is set only if the device still works or has been
+   * removed, because only then may an administrator accept the shortfall.
+   */
+  readonly remainingPaths?: string;
 }
 
 /** Lists the volumes that have fewer healthy members than before. A state that cannot be read counts as a shortfall. */
@@ -92,12 +97,14 @@ export function listRedundancyShortfalls(
 function compareVolume(node: string, before: VolumeBaseline, volume: RedundantVolume | undefined): readonly RedundancyShortfall[] {
   const { system, name, healthyMembers } = before;
   const title = formatVolumeTitle(system, name);
-  if (volume === undefined) return [{ system, problem: `${title} is missing on ${node}`, isHealing: false }];
+  const describePaths = (count: number) => (system === 'multipath' ? { remainingPaths: `${name}.${count}` } : {});
+  if (volume === undefined) return [{ system, problem: `${title} is missing on ${node}`, isHealing: false, ...describePaths(0) }];
   const healthy = countMembers(volume.members, 'healthy');
   if (healthy >= healthyMembers) return [];
   const details = describeUnhealthyMembers(volume);
   const problem = `${title} on ${node} has ${healthy} of ${healthyMembers} ${memberNouns[system]}${details === '' ? '' : ` (${details})`}`;
-  return [{ system, problem, isHealing: healthy + countMembers(volume.members, 'syncing') >= healthyMembers }];
+  const isHealing = healthy + countMembers(volume.members, 'syncing') >= healthyMembers;
+  return [{ system, problem, isHealing, ...(healthy > 0 ? describePaths(healthy) : {}) }];
 }
 
 const volumeNouns = { drbd: 'resource', multipath: 'device', glusterfs: 'volume' } as const;

@@ -127,14 +127,23 @@ for (const [title, facts, expected, options] of moduleCases) test(title, () => a
 const alternatives =
   '; or stay on the running kernel: proxmox-boot-tool kernel pin 6.14.11-4-pve; or, if the module is not needed: dkms remove r8168/8.055 --all';
 const withoutModule = 'pve2 would boot kernel 6.17.4-2-pve without the DKMS module r8168';
+const moduleFinding = (severity: 'blocker' | 'warning', seen: string, advice: string) =>
+  finding('next-boot', severity, withoutModule, seen, advice).map((expected) => ({
+    ...expected,
+    key: { kind: 'dkms', names: ['r8168@6.17.4-2-pve'] },
+  }));
+
+test('does not let a missing ZFS module be accepted', () =>
+  assert.deepEqual(
+    assess({ dkms: dkms({ builds: [build(running, { name: 'zfs' })] }) }).map(({ severity, key }) => [severity, key]),
+    [['blocker', undefined]],
+  ));
 
 test('names the module and the missing headers', () => {
   assert.deepEqual(
     assess({ dkms: dkms({ builds: [build(running), build('6.8.12-9-pve', { version: '7' })] }) }),
-    finding(
-      'next-boot',
+    moduleFinding(
       'blocker',
-      withoutModule,
       'r8168 is in use, and proxmox-headers-6.17.4-2-pve is not installed',
       `on pve2: apt install proxmox-headers-6.17 proxmox-headers-6.17.4-2-pve && dkms install --force r8168/8.055 -k 6.17.4-2-pve && update-initramfs -u -k 6.17.4-2-pve${alternatives}`,
     ),
@@ -144,10 +153,8 @@ test('names the module and the missing headers', () => {
 test('advises a build if the headers are installed', () => {
   assert.deepEqual(
     assess({ dkms: dkms({ headers: [running, next] }) }),
-    finding(
-      'next-boot',
+    moduleFinding(
       'blocker',
-      withoutModule,
       'r8168 is in use, and dkms status does not list it as installed for that kernel',
       `on pve2: dkms install --force r8168/8.055 -k 6.17.4-2-pve && update-initramfs -u -k 6.17.4-2-pve${alternatives}`,
     ),
@@ -157,10 +164,8 @@ test('advises a build if the headers are installed', () => {
 test('warns before the upgrade that the run will pause', () => {
   assert.deepEqual(
     assess({ dkms: dkms(), kernel: notUpgraded }, { nextKernel: next }),
-    finding(
-      'next-boot',
+    moduleFinding(
       'warning',
-      withoutModule,
       'r8168 is in use, and proxmox-headers-6.17.4-2-pve is not installed; a run would pause before the reboot',
       `on pve2: apt install proxmox-headers-6.17 proxmox-headers-6.17.4-2-pve${alternatives}`,
     ),

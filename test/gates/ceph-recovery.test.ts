@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeUnsettledPlacementGroups, listCephDaemonProblems, listDegradedFileSystems } from '../../src/gates/ceph-recovery.ts';
+import {
+  describeUnsettledPlacementGroups,
+  listCephDaemonProblems,
+  listDegradedFileSystems,
+  listExpendableCephDaemons,
+} from '../../src/gates/ceph-recovery.ts';
 import { assessMachineDowntime } from '../../src/gates/disruption.ts';
 import type { CephDaemon, PresentCephFacts } from '../../src/model/cluster/ceph.ts';
 import { knownValue } from '../../src/model/query-result.ts';
@@ -84,3 +89,23 @@ test('lets Ceph daemons stop only if Ceph agrees', () => {
     },
   );
 });
+
+const retiredOsd = { type: 'osd', id: '1', host: 'pve1' } as const;
+const { osdStates: _osdStates, ...withoutOsdStates } = healthy;
+const withDownOsd = { ...healthy, osdStates: [{ id: 0, isUp: false, isIn: true }] };
+const withoutMonitor = { monitors: { inQuorum: ['b', 'c'], configured: 3 } };
+
+const losses: readonly (readonly [title: string, expected: readonly CephDaemon[], ceph: PresentCephFacts, names: readonly string[]])[] = [
+  ['nothing if all daemons are back', all, healthy, []],
+  ['an OSD that is out', [...all, retiredOsd], healthy, ['osd.1']],
+  ['an OSD that has been destroyed', [{ ...osd, id: '7' }], healthy, ['osd.7']],
+  ['a monitor', all, { ...healthy, ...withoutMonitor }, ['mon.a']],
+  ['a monitor if the states of the OSDs are unknown', [mon], { ...withoutOsdStates, ...withoutMonitor }, ['mon.a']],
+  ['nothing if a missing OSD is still in', [osd, retiredOsd], withDownOsd, []],
+  ['no OSD if the states of the OSDs are unknown', [{ ...osd, id: '7' }], withoutOsdStates, []],
+  ['nothing while placement groups are not clean', [retiredOsd], { ...healthy, unsettledPgs: 1 }, []],
+  ['nothing if no manager has taken over', [mgr], { ...healthy, managers: { active: '', standbys: [] } }, []],
+];
+
+for (const [title, expected, ceph, names] of losses)
+  test(`offers to accept the loss of ${title}`, () => assert.deepEqual(listExpendableCephDaemons(expected, ceph), names));

@@ -71,21 +71,27 @@ test('records the healthy members of each volume, except for DRBD clients, dead 
     ],
   ));
 
-const recoveries: readonly (readonly [RedundancySystem, readonly State[], problem?: string, isHealing?: boolean])[] = [
+const recoveries: readonly (readonly [RedundancySystem, readonly State[], problem?: string, isHealing?: boolean, extra?: object])[] = [
   ['drbd', ['healthy', 'healthy']],
   ['drbd', ['healthy', 'healthy', 'healthy']],
   ['drbd', ['healthy', 'healthy', 'failed']],
   ['drbd', ['syncing', 'healthy', 'diskless'], 'DRBD resource r0 on pve1 has 1 of 2 up-to-date copies (pve1: SYNCING)', true],
   ['drbd', ['syncing', 'failed'], 'DRBD resource r0 on pve1 has 0 of 2 up-to-date copies (pve1: SYNCING; pve2: FAILED)', false],
-  ['multipath', ['healthy'], 'multipath device r0 on pve1 has 1 of 2 working paths', false],
+  ['multipath', ['healthy'], 'multipath device r0 on pve1 has 1 of 2 working paths', false, { remainingPaths: 'r0.1' }],
+  ['multipath', [], 'multipath device r0 on pve1 has 0 of 2 working paths', false],
   ['glusterfs', ['healthy', 'failed'], 'GlusterFS volume r0 on pve1 has 1 of 2 fully healed bricks (pve2:/brick: FAILED)', false],
 ];
-for (const [system, states, problem, isHealing] of recoveries)
+for (const [system, states, problem, isHealing, extra] of recoveries)
   test(`compares ${system} with the members [${states.join(', ')}] with a baseline of two`, () =>
     assert.deepEqual(
       listRedundancyShortfalls('pve1', [{ system, name: 'r0', healthyMembers: 2 }], [storage(system, volume(system, states))]),
-      problem === undefined ? [] : [{ system, problem, isHealing }],
+      problem === undefined ? [] : [{ system, problem, isHealing, ...extra }],
     ));
+
+test('lets the removal of a multipath device be accepted', () =>
+  assert.deepEqual(listRedundancyShortfalls('pve1', [{ system: 'multipath', name: 'r0', healthyMembers: 2 }], [storage('multipath')]), [
+    { system: 'multipath', problem: 'multipath device r0 is missing on pve1', isHealing: false, remainingPaths: 'r0.0' },
+  ]));
 
 test('reports a missing volume, a system that is gone and a system that cannot be read', () =>
   assert.deepEqual(

@@ -54,17 +54,21 @@ export const clusterHostKeyFiles: HostKeyFiles = {
 /**
  * Looks up a host's known SSH keys. The known_hosts files are read on every call, because `pvecm updatecerts` may have changed them.
  *
+ * @param nodePort The SSH port of a cluster node. Proxmox VE stores a node's key under its plain name whatever the port, whereas ssh stores
+ * it as `[name]:port`, so both names are searched.
  * @throws Error if ssh-keygen fails.
  */
 export async function readKnownHostKeys(
   node: string,
   files: HostKeyFiles = clusterHostKeyFiles,
   reportedFingerprint?: string,
+  nodePort = 22,
 ): Promise<KnownHostKeys> {
   const hostFile = files.getHostFile(node);
   const pinned = existsSync(hostFile);
   const searchedFiles = pinned ? [hostFile] : files.shared;
-  const lines = (await Promise.all(searchedFiles.map((file) => searchKnownHosts(node, file)))).flat();
+  const names = nodePort === 22 ? [node] : [node, `[${node}]:${nodePort}`];
+  const lines = (await Promise.all(searchedFiles.flatMap((file) => names.map((name) => searchKnownHosts(name, file))))).flat();
   const trusted = lines.filter(({ marker }) => marker === undefined);
   return {
     node,

@@ -45,6 +45,8 @@ export interface SshShellOptions {
   /** Accepts a host key signature with SHA-1. This is only set for network devices. */
   readonly allowSha1?: boolean;
   readonly port?: number;
+  /** Returns the port of a cluster node. It takes precedence over `port`. */
+  readonly getNodePort?: (node: string) => number;
   readonly connectTimeoutMs?: number;
   readonly keepaliveMs?: number;
   readonly keepaliveCount?: number;
@@ -200,13 +202,17 @@ async function openConnection(
   user: string,
   signal: AbortSignal,
 ): Promise<SshConnection> {
+  const nodePort = options.getNodePort?.(node);
   const [known, keys] = await Promise.all([
-    readKnownHostKeys(node, options.hostKeyFiles ?? clusterHostKeyFiles, options.reportedFingerprint).catch((error: Error) => {
+    readKnownHostKeys(node, options.hostKeyFiles ?? clusterHostKeyFiles, options.reportedFingerprint, nodePort).catch((error: Error) => {
       throw new SshConnectError('host-key', error.message, { cause: error });
     }),
     readPrivateKeys(options.keyFiles ?? clusterPrivateKeyFiles),
   ]);
-  return SshConnection.open({ ...connectionDefaults, ...options, address, user, known, keys }, signal);
+  return SshConnection.open(
+    { ...connectionDefaults, ...options, ...omitUndefined({ port: nodePort }), address, user, known, keys },
+    signal,
+  );
 }
 
 function createNotStartedError(host: Host, argv: Argv, user: string, output: string): ShellError {

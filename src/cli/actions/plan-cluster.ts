@@ -16,6 +16,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
 import { createUnknownNodeError, CommandRefusedError } from '../errors.ts';
 import type { BlockingRun } from '../unfinished-run.ts';
+import { listAcceptedIds } from '../../model/run/acceptance.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -92,6 +93,7 @@ export async function buildPreflightCheckScope(runtime: Runtime, only: readonly 
   return {
     when: 'start' as const,
     only,
+    accepted: [...(runtime.previewAcceptedIds ?? []), ...listAcceptedIds(unfinished ?? {})],
     ...(unfinished === undefined || isRunOver(unfinished) ? {} : { run: unfinished.run, loans: unfinished.loans }),
   };
 }

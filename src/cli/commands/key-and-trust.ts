@@ -150,7 +150,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
     throw new CommandRefusedError(
       `the configuration has no machine ${name} that uses ssh`,
       all.length === 0 ? '' : `known: ${all.map((candidate) => candidate.name).join(', ')}`,
-      'add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }',
+      'add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }; for a cluster node, run pvecm updatecerts on it instead',
     );
   const sshAddress = formatKnownHostsName(machine);
   if (found.some((candidate) => formatKnownHostsName(candidate) !== sshAddress))

@@ -5,14 +5,18 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { listAcceptableFindings } from '../../gates/acceptance.ts';
+import { listAcceptedIds } from '../../model/run/acceptance.ts';
+import { describeAcceptancesOrThrow } from '../acceptances.ts';
+import type { CliActions } from '../interfaces.ts';
+import { addAcceptOption } from '../options.ts';
 
 export function addResumeCommand(program: Command, session: CliSession): void {
-  program
-    .command('resume')
-    .description('continue a paused or interrupted run, and watch it')
+  addAcceptOption(program.command('resume').description('continue a paused or interrupted run, and watch it'))
     .option('--now', 'ignore the maintenance windows for the rest of this run')
     .option('--json', 'print the outcome as JSON')
-    .action(async ({ now, json }: { now?: true; json?: true }) => {
+    .action(async ({ accept, now, json }: { accept?: readonly string[]; now?: true; json?: true }) => {
+      session.setRunScope(omitUndefined({ accept }));
       const actions = await session.connect();
       // The service's state is read before the journal. In the other order, a run that ends between the two reads would look interrupted,
       // and a new run would be started.
@@ -24,12 +28,23 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         return;
       }
       if (!isRunning) {
-        for (const text of listProblemsIgnoredAfterResume(state)) session.printNotice(text);
+        const accepting = accept === undefined ? [] : await describeAcceptances(accept, state, actions);
+        for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
         await actions.startService({ nodes: [], ...omitUndefined({ ignoreWindows: now }) });
-      } else if (now && state.ignoreWindows !== true)
+      } else if (accept !== undefined)
+        session.printNotice('The run is in progress, so nothing was accepted. If it pauses, repeat this command.');
+      else if (now && state.ignoreWindows !== true)
         session.printNotice('The run is in progress, so --now has no effect. If it pauses, repeat this command.');
       session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
     });
+}
+
+/** The cluster is only inspected if an id is not among the causes of the pause, because that takes several seconds. */
+async function describeAcceptances(accept: readonly string[], state: RunState, actions: CliActions): Promise<readonly string[]> {
+  const causes = (state.phase === 'paused' ? state.paused?.acceptable : undefined) ?? [];
+  const areAllCauses = accept.every((id) => causes.some((cause) => cause.id === id));
+  const current = areAllCauses ? [] : listAcceptableFindings((await actions.check()).findings);
+  return describeAcceptancesOrThrow(accept, [...causes, ...current], listAcceptedIds(state));
 }
 
 /** Lists the problems that the user accepts by resuming a paused run. The run will not pause for those problems again. */

@@ -12,7 +12,7 @@ import { buildStepDurationStats } from '../../report/estimates/step-durations.ts
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
-import { addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
+import { addAcceptOption, addNodeAndStageOptions, type NodeAndStageFilterOptions } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
 import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { predictWhetherRunMayStart } from '../preview-admission.ts';
@@ -20,11 +20,14 @@ import { CommandRefusedError } from '../errors.ts';
 import { runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
+import { listAcceptableFindings } from '../../gates/acceptance.ts';
+import { describeAcceptancesOrThrow } from '../acceptances.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
   readonly plan?: string;
   readonly now?: true;
+  readonly accept?: readonly string[];
   readonly yes?: true;
   readonly service?: true;
   readonly json?: true;
@@ -35,7 +38,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .command('run')
     .description('show the plan, ask for confirmation, then start the run and show its progress')
     .option('--dry-run', 'show the steps of a run without changing anything');
-  addNodeAndStageOptions(run)
+  addAcceptOption(addNodeAndStageOptions(run))
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
     .option('--now', 'ignore the maintenance windows for this run')
     .option('--reboot-only', 'reboot every node once without installing updates')
@@ -53,8 +56,8 @@ export function addRunCommand(program: Command, session: CliSession): void {
     });
 }
 
-function toTrigger({ plan, now }: RunOptions): OperatorTrigger {
-  return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now }) };
+function toTrigger({ plan, now, accept }: RunOptions): OperatorTrigger {
+  return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now, accept }) };
 }
 
 async function dryRun(session: CliSession, options: RunOptions): Promise<void> {
@@ -81,7 +84,7 @@ async function dryRun(session: CliSession, options: RunOptions): Promise<void> {
 }
 
 async function startAndFollow(session: CliSession, options: RunOptions): Promise<void> {
-  const { node = [], plan: approved, now, yes: hasYesOption, json } = options;
+  const { node = [], plan: approved, now, accept, yes: hasYesOption, json } = options;
   const { environment } = session;
   const yes = hasYesOption === true || approved !== undefined;
   if (!yes && (json === true || !environment.interactive)) {
@@ -119,6 +122,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     if (json) session.printJson({ outcome: 'blocked', findings, digest: computePlanDigest(plan) });
     throw await buildPlanChangedError(actions, preview.requested, plan, session.buildRunRequest(node), true);
   }
+  for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
   if (!yes && (isEmptyPlan(plan) || !(await session.confirm('Start this run?')))) {
     session.printNotice('Nothing was started.');
     return;

@@ -17,11 +17,12 @@ export interface RunRequest {
   readonly renew?: true;
   readonly stages?: readonly string[];
   readonly ignoreWindows?: true;
+  readonly accept?: readonly string[];
 }
 
-/** Returns the arguments for `proxroll run`. All of them except `--now` and `--plan` are also valid for `proxroll plan`. */
+/** Returns the arguments for `proxroll run`. All of them except `--now`, `--accept` and `--plan` are also valid for `proxroll plan`. */
 export function buildRunCliArguments(request: RunRequest): readonly string[] {
-  const { nodes, plan, configFile, debug, rebootOnly, renew, stages = [], ignoreWindows } = request;
+  const { nodes, plan, configFile, debug, rebootOnly, renew, stages = [], ignoreWindows, accept = [] } = request;
   return [
     ...(configFile === undefined ? [] : ['-c', configFile]),
     ...(debug === true ? ['-d'] : []),
@@ -30,6 +31,7 @@ export function buildRunCliArguments(request: RunRequest): readonly string[] {
     ...(rebootOnly === true ? ['--reboot-only'] : []),
     ...(renew === true ? ['--renew'] : []),
     ...(ignoreWindows === true ? ['--now'] : []),
+    ...accept.flatMap((id) => ['--accept', id]),
     ...(plan === undefined ? [] : ['--plan', plan]),
   ];
 }

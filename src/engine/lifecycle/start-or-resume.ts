@@ -30,6 +30,7 @@ import { restrictRuntimeToStages, createRebootOnlyRuntime, withoutMaintenanceWin
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
+import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -129,6 +130,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
       ...(runtime.config.upgrade === 'none'
         ? { rebootOnly: runtime.config.reboot === 'always' ? ('all' as const) : ('due' as const) }
         : {}),
+      ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),
       findings,
       settings: listChangedSettings(runtime.config),
     };
@@ -182,6 +184,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
       ...(unfinished.phase === 'paused' || startsIgnoringWindows ? omitUndefined({ by: options.by }) : {}),
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
+      ...omitUndefined({ accepted: collectAcceptancesAtResume(runtime, options, unfinished, first) }),
     });
     return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
   });

@@ -23,6 +23,7 @@ import { writeFileToRunDirectory } from '../journal/stored-runs.ts';
 import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from './saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { listAcceptedIds } from '../../model/run/acceptance.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -45,7 +46,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const state = context.state();
   const { run, only } = state;
   const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
-  const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true });
+  const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) });
   const [hold, approval] = [await readClusterHoldForScheduledRun(trigger, runtime), await readApprovedPlan(ports.store)];
   const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
   const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval, requestedPlan });

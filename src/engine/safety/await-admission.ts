@@ -9,7 +9,7 @@ import {
   type RunTrigger,
   type RunAdmissionVerdict,
 } from '../../gates/admission.ts';
-import type { Finding } from '../../model/run/finding.ts';
+import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
@@ -28,6 +28,7 @@ import { savePlanByDigest } from '../planning/saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from './time-left.ts';
 import { getPollIntervalMs } from '../steps/waiting.ts';
+import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -68,6 +69,10 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
   // A pause or cancel request left over from an earlier run must not affect this run.
   if (trigger.kind === 'timer') await clearControlRequest(store);
   let observation = await observe(runtime, options);
+  // Some findings only appear once the package lists are refreshed, and an acceptance is recorded only for a finding that has been seen.
+  const { findings: initial } = observation;
+  if (!initial.some(isBlockingFinding) && listRequestedAcceptances(trigger).some((id) => !initial.some((finding) => finding.id === id)))
+    observation = await observeWithPlan(runtime, options, observation);
   for (;;) {
     let verdict = decide({ findings: observation.findings });
     if (verdict.kind === 'undecided' && triggerRequiresPlanApproval(trigger, runtime.config)) {
@@ -100,12 +105,13 @@ function getRequestedDigest(trigger: RunTrigger, plan: Plan | undefined): string
   return plan === undefined ? undefined : computePlanDigest(plan);
 }
 
-async function observe(runtime: Runtime, { only }: RunOptions): Promise<Observation> {
+async function observe(runtime: Runtime, { only, trigger }: RunOptions): Promise<Observation> {
   const { store, clock, random } = runtime.ports;
   const cluster = await runtime.stages.nodes.discover(runtime);
   const names = new Set(await store.list('runs'));
   const run = generateRunId(clock, random, (name) => names.has(name));
-  return { run, snapshot: cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, { run, only }) };
+  const scope = { run, only, accepted: listRequestedAcceptances(trigger) };
+  return { run, snapshot: cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, scope) };
 }
 
 /** Repeats the preflight checks. If a node fails to respond, for example during a backup, the previous blocking results are kept. */
@@ -121,10 +127,15 @@ async function observeAgain(runtime: Runtime, options: RunOptions, previous: Obs
 /**
  * Repeats the checks with a fresh plan. The plan is saved, so that an operator can approve it by the digest shown in the refusal message.
  */
-async function observeWithPlan(runtime: Runtime, { only }: RunOptions, { run, snapshot: stale }: Observation): Promise<Observation> {
+async function observeWithPlan(
+  runtime: Runtime,
+  { only, trigger }: RunOptions,
+  { run, snapshot: stale }: Observation,
+): Promise<Observation> {
   const refreshFailures = await refreshPackageLists(runtime, stale, only, () => undefined);
   const cluster = await runtime.stages.nodes.discover(runtime);
-  const findings = [...runtime.stages.nodes.check(cluster, runtime.config, { run, only, refreshed: true }), ...refreshFailures];
+  const scope = { run, only, refreshed: true as const, accepted: listRequestedAcceptances(trigger) };
+  const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];
   const plan = await buildFullPlan(runtime, cluster, only);
   await savePlanByDigest(runtime.ports.store, plan, only.length === 0 && runtime.onlyStages === undefined ? findings : undefined);
   return { run, snapshot: cluster, findings, plan };

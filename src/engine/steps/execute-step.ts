@@ -288,14 +288,14 @@ function assertReachableAtDeadline(
 async function sleepOrTimeOut(
   { step, handler, limits, context }: StepExecution,
   untilMs: number,
-  { seen, next, timeoutCode }: PendingStepStatus,
+  { seen, next, timeoutCode, acceptable }: PendingStepStatus,
   afterMs?: number,
 ): Promise<void> {
   if (context.stop.aborted) throw new ProcessStoppedError(step);
   const leftMs = untilMs - context.runtime.ports.clock.elapsed();
   if (leftMs <= 0) {
     const { code, reason } = handler.onTimeout(step, seen, next);
-    throw new PauseError(timeoutCode ?? code, reason);
+    throw new PauseError(timeoutCode ?? code, { ...reason, ...omitUndefined({ acceptable }) });
   }
   await sleepUntilRemoteJobEnds(
     Math.min(afterMs ?? getPollIntervalMs(limits.deadlineMs - leftMs, getPollMs(handler)), leftMs),

@@ -8,6 +8,7 @@ import type { HaManagedGuest, StepCrashRecoveryData } from '../../model/run/even
 import type { PauseCode, PauseReasonTemplate } from '../../model/run/pause.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
+import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 
 /**
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
@@ -52,6 +53,8 @@ export interface PendingStepStatus {
   readonly next?: string;
   /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
+  /** The problems that the user may accept if the step times out in this state. */
+  readonly acceptable?: readonly AcceptableFinding[];
 }
 
 export type StepProbeResult =

@@ -24,6 +24,8 @@ export interface GuestFacts {
   readonly memoryBytes: QueryResult<number>;
   /** The current memory usage, as broadcast by the guest's node. */
   readonly usedBytes?: number;
+  /** Set by `vm_memory: used`. The guest then counts with its memory usage, as a container does. */
+  readonly isSizedByUsage?: true;
   readonly template: boolean;
   readonly tags: readonly string[];
   /** The lock in the guest's configuration, such as `backup` or `migrate`. */
@@ -217,11 +219,17 @@ const memoryGrowthFactor = 1.25;
  * Containers and ballooning VMs are sized by their current usage instead: a container's limit reserves nothing and is often overcommitted,
  * and a ballooning VM gives memory back.
  */
-export function getRequiredMemoryBytes({ kind, memoryBytes, usedBytes, config }: GuestFacts): QueryResult<number> {
-  const minBytes = kind === 'lxc' ? 0 : config.known ? config.value.balloonBytes : undefined;
+export function getRequiredMemoryBytes({ kind, memoryBytes, usedBytes, config, isSizedByUsage }: GuestFacts): QueryResult<number> {
+  const isElastic = kind === 'lxc' || isSizedByUsage === true;
+  const minBytes = isElastic ? 0 : config.known ? config.value.balloonBytes : undefined;
   // `balloon: 0` disables ballooning, so the VM never gives memory back.
-  if (usedBytes === undefined || minBytes === undefined || (kind === 'qemu' && minBytes === 0)) return memoryBytes;
+  if (usedBytes === undefined || minBytes === undefined || (!isElastic && minBytes === 0)) return memoryBytes;
   return mapQueryResult(memoryBytes, (maxBytes) => Math.min(maxBytes, Math.max(minBytes, Math.ceil(usedBytes * memoryGrowthFactor))));
+}
+
+/** Applies the setting `vm_memory` to the guests. */
+export function withVmMemorySetting(guests: readonly GuestFacts[], setting: 'configured' | 'used'): readonly GuestFacts[] {
+  return setting === 'configured' ? guests : guests.map((guest) => ({ ...guest, isSizedByUsage: true }));
 }
 
 /**

@@ -2,6 +2,7 @@
  * The events of a run. The journal, log, status, report, metrics and notifications are all derived from them. Optional fields may be
  * missing in older journals.
  */
+import type { AcceptedFinding } from './acceptance.ts';
 import type { Finding } from './finding.ts';
 import type { GuestIdentity } from '../guests/guest.ts';
 import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
@@ -38,6 +39,8 @@ export type RunEvent =
        */
       readonly rebootOnly?: 'all' | 'due';
       readonly findings?: readonly Finding[];
+      /** The findings that were accepted for this run (`--accept`). */
+      readonly accepted?: readonly AcceptedFinding[];
       /** The user who started the run, if known. */
       readonly by?: string;
       /** The settings that differ from their defaults, formatted for display. */
@@ -54,6 +57,8 @@ export type RunEvent =
       readonly version: string;
       readonly settings?: readonly string[];
       readonly by?: string;
+      /** All findings that have been accepted for this run so far. The list is present only if this event adds to it. */
+      readonly accepted?: readonly AcceptedFinding[];
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
     }

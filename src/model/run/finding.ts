@@ -1,4 +1,5 @@
 /** A finding is the result of a check. All findings are collected first, so that the user sees every problem at once. */
+import type { FindingKey } from './acceptance.ts';
 
 /** A finding with the severity `blocker` or `unknown` prevents a run from starting or continuing. A `warning` is only reported. */
 export type FindingSeverity = 'blocker' | 'unknown' | 'warning' | 'info';
@@ -21,6 +22,10 @@ export interface Finding {
   readonly passes?: true;
   /** True if the run can start but will not reboot a node that needs a reboot. */
   readonly leavesReboot?: true;
+  /** A check sets this only on a finding that an administrator may accept. */
+  readonly key?: FindingKey;
+  /** The value for `--accept`. It is present if the finding can be accepted or has been accepted. */
+  readonly id?: string;
 }
 
 export function isBlockingFinding(finding: Finding): boolean {

@@ -1,4 +1,5 @@
 /** Defines why a run can pause. A paused run stops at a safe point until an administrator decides how to continue. */
+import type { AcceptableFinding } from './acceptance.ts';
 
 interface PauseTraits {
   /** True if the problem was detected before an upgrade or reboot started. */
@@ -72,6 +73,8 @@ export interface PauseReason {
    * The VMIDs of the stopped or unresponsive guests that caused the pause. If the user resumes the run, their state is treated as accepted.
    */
   readonly guestsDown?: readonly number[];
+  /** The causes of the pause that the user may accept with `proxroll resume --accept`. Resuming alone does not accept them. */
+  readonly acceptable?: readonly AcceptableFinding[];
 }
 
 /**

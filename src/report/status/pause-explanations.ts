@@ -9,7 +9,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'check.blocked': {
     means:
       'The checks are repeated before each node, and one of them now fails. For example, a node went offline, a backup started, a disk filled up, or a node was put on hold.',
-    fix: 'Fix the reported problems until `proxroll check` passes.',
+    fix: 'Fix the reported problems until `proxroll check` passes. A problem that is printed with an id can also be accepted: `proxroll resume --accept ID`.',
     more: 'The next node has not been touched. At the end of a run, this can also mean that an already patched node has gone down, so its guests cannot move back until that node is up again.',
   },
   'refresh.failed': {
@@ -116,7 +116,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
-    fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. When the node is healthy, resume the run.',
+    fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. When the node is healthy, resume the run. If something is gone for good, such as an interface, a pool or a Ceph daemon, accept that with the `proxroll resume --accept` command in the pause message.',
     more: 'proxroll checks cluster membership, services, storages, configured interfaces, corosync links, the clock, ZFS pools, HA and Ceph on the node. The time spent starting guests does not count towards the deadline, and neither do up to six hours of Ceph recovery or ZFS resilvering.',
   },
   'rejoin.kernel-error': {

@@ -11,12 +11,17 @@ import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
 import { verifyGuestsAfterRun } from './rollout/final-guest-check.ts';
 import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.ts';
 import { planAptRefreshSteps } from './rollout/waves.ts';
+import { applyAcceptances } from '../../gates/acceptance.ts';
 
 export const pveStage: NodePatchStage = {
   name: 'pve',
   steps: pveStepHandlers,
   discover: discoverCluster,
-  check: (seen, config, wanted) => runPreflightChecks(seen, config, { when: 'start', ...wanted }),
+  check: (cluster, config, { accepted = [], ...scope }) => {
+    // Only the checks for an unfinished run are given temporary changes, and such a run continues with `proxroll resume`.
+    const command = scope.loans === undefined ? 'run' : 'resume';
+    return applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
+  },
   listRefreshes: (seen, config, only) => {
     const hosts = new HostRegistry(seen.ownNode);
     hosts.updateNodes(seen);

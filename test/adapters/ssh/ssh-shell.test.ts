@@ -260,6 +260,13 @@ describe('over ssh', { skip: withoutSshd }, () => {
       execFileSync('ssh-keygen', ['-q', '-H', '-f', sshd.path('other_hosts')], { stdio: 'ignore' });
       assert.equal((await shell({ hostKeyFiles: sshd.knownFrom('other_hosts') }).run(sshd.host, reads('true'))).exitCode, 0);
     });
+    test('connects to the port of the node, and finds its key under the plain name or under name and port', async () => {
+      const onPort = (name: string) =>
+        shell({ ...known(`${name} ${sshd.publicKey('host')}`), port: 1, getNodePort: () => sshd.port }).run(sshd.host, reads('true'));
+      assert.equal((await onPort('pve2')).exitCode, 0);
+      assert.equal((await onPort(`[pve2]:${sshd.port}`)).exitCode, 0);
+      await failure('host-key', onPort('[pve2]:2'));
+    });
     test('uses only the key file of the node when it exists', async () => {
       mkdirSync(sshd.path('nodes/pve4'), { recursive: true });
       writeFileSync(sshd.path('nodes/pve4/ssh_known_hosts'), `pve4 ${sshd.publicKey('host-new')}\n`);

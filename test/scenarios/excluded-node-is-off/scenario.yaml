@@ -1,4 +1,4 @@
-intent: A node that is off must keep a run from starting even when it is excluded, as it is the failure that the cluster can afford
+intent: An excluded node that is off must not block the run if the other nodes keep quorum during a reboot
 world: five-nodes
 due: [pve2]
 nodes: { pve5: { off: true } }
@@ -8,5 +8,5 @@ guests:
   122: { on: pve4 }
 config: { excluded_nodes: [pve5] }
 expect:
-  run: blocked
-  nodes: { each: { reboots: 0 } }
+  run: finished
+  nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -32,8 +32,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     more: 'In a two-node cluster without a quorum device or `two_node`, `/etc/pve` is read-only and no guest can start while one node reboots. With HA this is always refused, because the HA manager would fence the other node. A cluster of three or four nodes cannot lose a second node during a reboot; that finding is informational. A node that has a `corosync.conf` but sees no cluster is treated as isolated, not standalone: check `journalctl -b -u corosync -u pve-cluster`.',
   },
   online: {
-    means: 'A node is offline. No other node is rebooted until it is back, even if the offline node is excluded.',
-    fix: 'Start the node. If it is permanently gone, remove it with `pvecm delnode NODE`.',
+    means: 'A node is offline. No other node is patched until it is back, unless it is listed in `excluded_nodes`.',
+    fix: 'Start the node. If it is meant to be off, add it to `excluded_nodes`. If it is permanently gone, remove it with `pvecm delnode NODE`.',
+    more: 'The other nodes must keep quorum during each reboot without its vote. An excluded node still blocks the run if it responds over SSH, if the run has moved guests to it, or if the expected votes were lowered with `pvecm expected`.',
   },
   'corosync-config': {
     means:
@@ -42,7 +43,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   ssh: {
     means: 'A node that is due to be patched cannot be reached over SSH.',
-    fix: 'If the connection fails, check sshd and port 22. If the host key is unknown, make sure that it is the right machine, then run `pvecm updatecerts` on it. If the login is refused, test it manually as `ssh_user`. If the node stops responding, check its console.',
+    fix: 'If the connection fails, check sshd, and set `ssh_port` or `ssh_port_by_node` if it does not listen on port 22. If the host key is unknown, make sure that it is the right machine, then run `pvecm updatecerts` on it. If the login is refused, test it manually as `ssh_user`. If the node stops responding, check its console.',
     more: 'Unknown host keys are never accepted automatically. An unreachable node that is excluded is only a warning, but it receives no guests.',
   },
   hold: {
@@ -73,7 +74,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
-    fix: 'Run `pvesm status` on that node.',
+    fix: 'Run `pvesm status` on that node. If no running guest on the node uses the storage, you can accept its outage for one run with `--accept`.',
     more: 'This blocks the run only if the storage holds guest disks and the node is due to be patched. A run in progress waits ten minutes for the storage. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
   },
   'storage-servers': {
@@ -122,7 +123,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   'next-boot': {
     means:
       'The node might not come back from a reboot: its hostname does not resolve to one of its addresses, a file system in `/etc/fstab` is missing, or a DKMS module that it uses is not built for its next kernel.',
-    fix: 'Correct `/etc/hosts` (test with `getent ahosts NAME`) or the line in `/etc/fstab`; add `nofail` if the node can boot without that disk. For a DKMS module, install the headers named in the finding, pin the running kernel, or remove the module with `dkms remove`.',
+    fix: 'Correct `/etc/hosts` (test with `getent ahosts NAME`) or the line in `/etc/fstab`; add `nofail` if the node can boot without that disk. For a DKMS module, install the headers named in the finding, pin the running kernel, or remove the module with `dkms remove`. If the node can do without the module for now, accept the finding with `--accept`.',
     more: 'Missing kernel headers cause a warning until the kernel is installed; after that, the missing module blocks the reboot. A module that is not loaded only ever causes a warning. If dkms is installed and `dkms status` cannot be read, the node does not reboot.',
   },
   'reboot-due': {
@@ -155,7 +156,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   zfs: {
     means:
       'A ZFS pool is degraded or resilvering. It may not survive a reboot. This is only a warning if the node is neither drained nor rebooted.',
-    fix: '`zpool status` shows the affected disk and the fix. If the pool is resilvering, wait; a run in progress waits automatically.',
+    fix: '`zpool status` shows the affected disk and the fix. If the pool is resilvering, wait; a run in progress waits automatically. Until the disk is replaced, list the node in `excluded_nodes`, or set `reboot: never` to install updates only.',
     more: 'Pools that only lack newer features count as healthy. Checksum errors that ZFS has repaired are a warning. A notice about a pool whose disks are all online is only informational. One example is a hostid left from an earlier installation: export and import the pool, or for the root pool run `zgenhostid -f "$(hostid)"` and `update-initramfs -u -k all`, then reboot.',
   },
   'storage-redundancy': {
@@ -180,7 +181,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   packages: {
     means:
       'apt would do more than install updates: it would remove packages, downgrade them, switch to another release, or give the nodes different versions.',
-    fix: 'Run `apt-get -s dist-upgrade` on the node to see the details. List packages that may be removed in `allow_removals`.',
+    fix: 'Run `apt-get -s dist-upgrade` on the node to see the details. List packages that may be removed in `allow_removals`. If the nodes are meant to get different versions, accept that finding with `--accept`.',
     more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error.",
   },
   'end-of-support': {
@@ -199,7 +200,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   backups: {
     means:
       'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set.',
-    fix: 'Create the backups with the commands shown in the finding.',
+    fix: 'Create the backups with the commands shown in the finding. To patch the node without them for once, accept the finding with `--accept`; the guests themselves are still not patched.',
     more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected.",
   },
   'guest-state': {
@@ -226,7 +227,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   memory: {
     means: 'The guests of a node do not fit into the memory of the other nodes.',
-    fix: 'Stop or shrink guests, give some of them the `shutdown` policy, or lower `limits.memory_reserve_percent`.',
-    more: 'A VM counts with its full memory. A container, or a VM with a lower `balloon` value, counts with its current usage plus 25 %. The HA manager picks the node with the fewest services and ignores memory, so it may overfill a node, unless `crs` in datacenter.cfg is `ha=static` or `ha=dynamic`.',
+    fix: 'Stop or shrink guests, or give some of them the `shutdown` policy. If `vm_memory: used` or a lower `limits.memory_reserve_percent` would be enough, the finding says so.',
+    more: 'A VM counts with its full memory. A container, a VM with a lower `balloon` value, and any VM with `vm_memory: used` count with their current usage plus 25 %. The HA manager picks the node with the fewest services and ignores memory, so it may overfill a node, unless `crs` in datacenter.cfg is `ha=static` or `ha=dynamic`.',
   },
 };

@@ -23,6 +23,7 @@ import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-
 import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
 import { noVotes, observeQuorum, listMemberHosts, buildMembership, addQdeviceGuest, buildNodeFacts } from './membership.ts';
 import { tryRead } from './try-read.ts';
+import { withVmMemorySetting } from '../../../model/guests/guest.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -58,7 +59,7 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
     ownNode: members.ownNode,
     membership: buildMembership(members, await addQdeviceGuest(quorum, view.macs, local), configured),
     nodes: buildNodeFacts(members, configured, hosts, guests.nodes),
-    guests: guests.guests,
+    guests: mapQueryResult(guests.guests, (all) => withVmMemorySetting(all, runtime.config.vm_memory)),
     storages: guests.storages,
     ha: guests.ha,
     ...getClusterSettings(guests.cluster),

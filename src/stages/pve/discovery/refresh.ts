@@ -2,7 +2,7 @@
 import type { NodeResource } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import { hostMemoryQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { withPeakMemoryUsage, type GuestFacts } from '../../../model/guests/guest.ts';
+import { withPeakMemoryUsage, withVmMemorySetting, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -49,7 +49,8 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
         : { ...node, online, host: { ...node.host, facts: { ...node.host.facts, memory } } };
     }),
   );
-  const guests = withPeakMemoryUsage(view.guests.value, previous.guests).map((guest) => copyKnownReplicas(guest, previous));
+  const sized = withVmMemorySetting(view.guests.value, context.runtime.config.vm_memory);
+  const guests = withPeakMemoryUsage(sized, previous.guests).map((guest) => copyKnownReplicas(guest, previous));
   const cluster = {
     ...previous,
     nodes,

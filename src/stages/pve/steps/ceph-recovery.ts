@@ -2,7 +2,7 @@
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
-import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
+import { describeUnsettledPlacementGroups, listCephDaemonProblems, listExpendableCephDaemons } from '../../../gates/ceph-recovery.ts';
 import type { CephDaemon } from '../../../model/cluster/ceph.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';
@@ -12,6 +12,9 @@ export interface CephRecoveryStatus {
   readonly problems: readonly string[];
   /** True if the only problem is a recovery that ends by itself. */
   readonly heals: boolean;
+  /** The daemons that have not rejoined, if they are the only problem and Ceph works without them. */
+  readonly expendable?: readonly string[];
+  readonly hasDownOsds?: boolean;
 }
 
 /** Checks that the daemons serve again. While placement groups are awaited, only the status is read, which is one command instead of five. */
@@ -23,13 +26,14 @@ export async function checkCephRecovery(
   const status = await readCephStatus(getLocalShell(context));
   if (!status.known) return { problems: [status.why], heals: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
-  if (unsettled !== undefined) return { problems: [unsettled], heals: findUncleanPlacementGroups(status.value)?.passes === true };
+  const hasDownOsds = status.value.osdsUp < status.value.osds;
+  if (unsettled !== undefined)
+    return { problems: [unsettled], heals: findUncleanPlacementGroups(status.value)?.passes === true, hasDownOsds };
   const facts = await readCephFacts(getLocalShell(context), status.value);
   if (!facts.known) return { problems: [facts.why], heals: false };
-  return {
-    problems: facts.value.kind === 'absent' ? ['Ceph is no longer configured'] : listCephDaemonProblems(daemons, facts.value),
-    heals: false,
-  };
+  if (facts.value.kind === 'absent') return { problems: ['Ceph is no longer configured'], heals: false };
+  const expendable = listExpendableCephDaemons(daemons, facts.value);
+  return { problems: listCephDaemonProblems(daemons, facts.value), heals: false, expendable, hasDownOsds };
 }
 
 /** Builds the probe result of a step that waits for Ceph. A recovery that ends by itself extends the step's timeout. */

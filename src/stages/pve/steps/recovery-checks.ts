@@ -12,6 +12,7 @@ import { mayStorageDependOnStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
+import type { RecoveryProblem } from '../../../gates/acceptance.ts';
 
 export interface NodeHealthReadings {
   readonly services: QueryResult<Readonly<Record<string, string>>>;
@@ -38,44 +39,59 @@ export function listNodeRecoveryProblems(
   now: NodeHealthReadings,
   isStandalone: boolean,
   hasStoppedGuests: boolean,
-): readonly string[] {
+): readonly RecoveryProblem[] {
   return [
     ...checkReading(now.services, (services) =>
       before.activeServices
         .filter((unit) => services[unit] !== 'active')
-        .map((unit) => formatServiceState(unit, node, services[unit] ?? 'missing')),
+        .map((unit) => ({ what: formatServiceState(unit, node, services[unit] ?? 'missing') })),
     ),
     ...checkReading(now.failed, (failed) =>
-      failed.filter((unit) => !before.failedUnits.includes(unit)).map((unit) => `${unit} on ${node} has failed since patching began`),
+      failed
+        .filter((unit) => !before.failedUnits.includes(unit))
+        .map((unit) => ({ what: `${unit} on ${node} has failed since patching began`, key: { kind: 'unit', names: [unit] } })),
     ),
-    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [`dpkg on ${node} has unfinished packages: ${audit}`])),
+    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [{ what: `dpkg on ${node} has unfinished packages: ${audit}` }])),
     ...checkReading(now.zfs, (zfs) => listPoolProblems(node, zfs)),
-    ...listMissingNames(
-      before.links && listPermanentLinks(before.links),
-      now.links,
-      (link) => `network interface ${link} on ${node} is no longer up`,
-    ),
+    ...listMissingNames(before.links && listPermanentLinks(before.links), now.links, (link) => ({
+      what: `network interface ${link} on ${node} is no longer up`,
+      key: { kind: 'interface', names: [link] },
+    })),
     ...(before.clockSynchronised === true && !hasStoppedGuests
-      ? checkReading(now.clockSynchronised, (yes) => (yes ? [] : [`the clock of ${node} is not synchronised yet`]))
+      ? checkReading(now.clockSynchronised, (yes) =>
+          yes ? [] : [{ what: `the clock of ${node} is not synchronised yet`, key: { kind: 'clock', names: [] } }],
+        )
       : []),
     ...checkReading(now.pmxcfs, (state) =>
-      state === 'writable' ? [] : [`/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}`],
+      state === 'writable' ? [] : [{ what: `/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}` }],
     ),
-    ...(isStandalone ? [] : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [`${node} reports that it has no quorum`]))),
     ...(isStandalone
       ? []
-      : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => `corosync on ${node}: ${link} is not connected`)),
+      : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [{ what: `${node} reports that it has no quorum` }]))),
+    // A lost link can be accepted, because it is a redundant one whenever the node is a quorate member again.
+    ...(isStandalone
+      ? []
+      : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => ({
+          what: `corosync on ${node}: ${link} is not connected`,
+          key: { kind: 'corosync-link', names: [link.replaceAll(' ', '-')] },
+        }))),
   ];
 }
 
-/** A pool with full redundancy is not waited for, even if ZFS reports a notice about it. */
-function listPoolProblems(node: string, zfs: ZfsHealth): readonly string[] {
+/**
+ * A pool with full redundancy is not waited for, even if ZFS reports a notice about it. A degraded pool can be accepted here, unlike before
+ * a reboot, because the run does not reboot this node again.
+ */
+function listPoolProblems(node: string, zfs: ZfsHealth): readonly RecoveryProblem[] {
   if (zfs.kind !== 'unhealthy') return [];
   const { pools = [], text } = zfs;
-  if (pools.length === 0) return [`ZFS on ${node}: ${text}`];
+  if (pools.length === 0) return [{ what: `ZFS on ${node}: ${text}` }];
   return pools
     .filter(({ condition }) => condition !== 'whole' && condition !== 'repaired')
-    .map((pool) => `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`);
+    .map((pool) => ({
+      what: `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`,
+      ...(pool.condition === 'sick' && pool.state === 'DEGRADED' ? { key: { kind: 'degraded-pool', names: [pool.name] } } : {}),
+    }));
 }
 
 export function countResilveringPools(zfs: QueryResult<ZfsHealth>): number {
@@ -140,6 +156,7 @@ export interface ClusterHealthReadings {
  * Lists the problems that are visible in the cluster's view of the node.
  *
  * @param pendingVmids The guests that the run starts next. Neither they nor the storages that they may serve count as missing.
+ * @param excludedNodes These nodes may be offline. The checks before the next node decide whether the votes allow that.
  */
 export function listClusterRecoveryProblems(
   node: string,
@@ -147,16 +164,19 @@ export function listClusterRecoveryProblems(
   now: ClusterHealthReadings,
   pendingVmids: readonly number[],
   isStandalone: boolean,
-): readonly string[] {
+  excludedNodes: readonly string[],
+): readonly RecoveryProblem[] {
   return [
     ...checkReading(now.members, (members) =>
       members.kind === 'lone'
         ? isStandalone
           ? []
-          : [`${members.ownNode} has had no contact with the cluster since its pve-cluster service started`]
+          : [{ what: `${members.ownNode} has had no contact with the cluster since its pve-cluster service started` }]
         : [
-            ...members.nodes.filter((member) => !member.online).map((member) => `${member.name} is offline in the cluster`),
-            ...(members.quorate ? [] : ['the cluster has no quorum']),
+            ...members.nodes
+              .filter(({ name, online }) => !online && (name === node || !excludedNodes.includes(name)))
+              .map(({ name }) => ({ what: `${name} is offline in the cluster` })),
+            ...(members.quorate ? [] : [{ what: 'the cluster has no quorum' }]),
           ],
     ),
     ...checkReading(now.resources, (resources) => listResourceProblems(node, before, resources, pendingVmids)),
@@ -168,20 +188,23 @@ function listResourceProblems(
   before: NodeHealthBaseline,
   resources: ClusterResources,
   pendingVmids: readonly number[],
-): readonly string[] {
+): readonly RecoveryProblem[] {
   const row = resources.nodes.find((candidate) => candidate.name === node);
   const available = resources.storages.filter((storage) => storage.node === node && storage.available).map((storage) => storage.storage);
   return [
     // For a few seconds after a boot the node reports no memory (measured), and later decisions need that value.
     ...(row === undefined || row.status !== 'online' || row.memoryBytes === undefined
-      ? [`${node} is not reporting its status to the cluster yet`]
+      ? [{ what: `${node} is not reporting its status to the cluster yet` }]
       : []),
     ...before.storages
       .filter((storage) => !available.includes(storage) && !mayStorageDependOnStoppedGuest(storage, resources.storages, pendingVmids))
-      .map((storage) => `storage ${storage} is not available on ${node}`),
-    ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(
-      ({ title }) => `${title} is set to start at boot on ${node} but is not running`,
-    ),
+      .map((storage): RecoveryProblem => ({
+        what: `storage ${storage} is not available on ${node}`,
+        key: { kind: 'storage', names: [storage] },
+      })),
+    ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(({ title }) => ({
+      what: `${title} is set to start at boot on ${node} but is not running`,
+    })),
   ];
 }
 
@@ -228,15 +251,15 @@ export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefi
     : `find the cause in the task log and clear the error: ${formatClearHaErrorHint(lost.sid)}; then: proxroll resume`;
 }
 
-function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly string[]): readonly string[] {
-  return reading.known ? listProblems(reading.value) : [reading.why];
+function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly RecoveryProblem[]): readonly RecoveryProblem[] {
+  return reading.known ? listProblems(reading.value) : [{ what: reading.why }];
 }
 
 /** Nothing can be reported as missing if the earlier list is unknown. */
 function listMissingNames(
   before: readonly string[] | undefined,
   now: QueryResult<readonly string[]>,
-  text: (name: string) => string,
-): readonly string[] {
-  return before === undefined ? [] : checkReading(now, (names) => before.filter((name) => !names.includes(name)).map(text));
+  describe: (name: string) => RecoveryProblem,
+): readonly RecoveryProblem[] {
+  return before === undefined ? [] : checkReading(now, (names) => before.filter((name) => !names.includes(name)).map(describe));
 }

@@ -40,6 +40,10 @@ import {
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
 } from './recovery-checks.ts';
+import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/acceptance.ts';
+import { listAcceptedIds, type AcceptableFinding } from '../../../model/run/acceptance.ts';
+
+const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
 
 export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
   run: () => Promise.resolve(),
@@ -48,7 +52,7 @@ export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
     if (answer.yes) await updateKexecEligibility(step.node, context);
     return answer;
   },
-  onTimeout: ({ node }, seen, next = 'fix the problems listed above, then: proxroll resume') => ({
+  onTimeout: ({ node }, seen, next = defaultAdvice) => ({
     code: 'rejoin.deadline',
     reason: {
       what: `the cluster has not recovered after patching ${node}`,
@@ -68,23 +72,35 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     checkCephAfterTurn(step, context),
     checkRedundancyRecovery(step.node, step.before, context),
   ]);
-  const problems = [...nodeView.problems, ...clusterView.problems, ...ha.problems, ...ceph.problems, ...redundancy.problems];
+  const { open, accepted, acceptable } = judgeRecoveryProblems(
+    step.node,
+    [
+      ...nodeView.problems,
+      ...clusterView.problems,
+      ...ha.problems.map((what) => ({ what })),
+      ...toCephProblems(ceph),
+      ...redundancy.problems,
+    ],
+    listAcceptedIds(context.state()),
+  );
+  const problems = open.map(({ what }) => what);
   if (problems.length > 0) {
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
     const isOnlyHealing =
       problems.length === nodeView.resilveringCount + (ceph.heals ? 1 : 0) + (redundancy.healingSystem === undefined ? 0 : 1);
     const healingSystem = ceph.heals ? 'Ceph' : (redundancy.healingSystem ?? 'ZFS');
-    const awaitsOnlyBroadcast = problems.length === clusterView.problems.length && !isBroadcastWaitOver(step, context);
+    const awaitsOnlyBroadcast = open.every((problem) => clusterView.problems.includes(problem)) && !isBroadcastWaitOver(step, context);
     const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, healingSystem, problems, context));
     const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
     const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
     const seen = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
+    const repair = ha.next ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.next ?? findCephAdvice(step.node, ceph);
     const answer: StepProbeResult = {
       yes: false,
       seen,
-      ...omitUndefined({ next: ha.next ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.next }),
+      ...(acceptable.length === 0 ? omitUndefined({ next: repair }) : { next: addAcceptAdvice(repair, acceptable), acceptable }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
       ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
     };
@@ -100,7 +116,8 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       next,
     });
   }
-  if (nodeView.errors.length === 0) return { yes: true };
+  if (nodeView.errors.length === 0)
+    return accepted.length === 0 ? { yes: true } : { yes: true, detail: `accepted: ${accepted.map(({ what }) => what).join('; ')}` };
   const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
   if (kernelErrors.length === 0)
     return {
@@ -116,6 +133,20 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     next: `review them with journalctl -k -p err on ${step.node}; if they are harmless, proxroll resume accepts them for all nodes in this run`,
     kernelErrors,
   });
+}
+
+function toCephProblems({ problems, expendable = [] }: CephRecoveryStatus): readonly RecoveryProblem[] {
+  return problems.map((what) => (expendable.length === 0 ? { what } : { what, key: { kind: 'ceph-daemon', names: expendable } }));
+}
+
+function findCephAdvice(node: string, { problems, heals, expendable = [], hasDownOsds }: CephRecoveryStatus): string | undefined {
+  if (problems.length === 0 || heals || expendable.length > 0 || hasDownOsds !== true) return undefined;
+  return `start the OSDs of ${node} that ceph osd tree shows as down; if a disk has failed, run ceph osd out ID and let Ceph recover; then: proxroll resume`;
+}
+
+function addAcceptAdvice(repair: string | undefined, acceptable: readonly AcceptableFinding[]): string {
+  const options = acceptable.map(({ id }) => `--accept ${id}`).join(' ');
+  return `${repair ?? defaultAdvice}; or, to continue with the node as it is: proxroll resume ${options}`;
 }
 
 /**
@@ -159,7 +190,7 @@ async function reuseResultUntilBroadcast(step: WaitForNodeRecoveryStep, context:
 }
 
 interface NodeCheckResult {
-  readonly problems: readonly string[];
+  readonly problems: readonly RecoveryProblem[];
   /** How many of the problems are ZFS pools that are resilvering. Such pools recover by themselves, but may take hours. */
   readonly resilveringCount: number;
   readonly isStartingGuests: boolean;
@@ -205,7 +236,7 @@ async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: Run
   ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
   const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
-  if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };
+  if (!kernelErrors.known) return { problems: [...problems, { what: kernelErrors.why }], ...recovering, errors: [] };
   return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };
 }
 
@@ -221,7 +252,7 @@ interface ClusterCheckResult {
   /** The storages that no node can reach any more. Their outage is not attributed to the patched node. */
   readonly unreachableStorages: readonly string[];
   readonly broadcast: QueryResult<PvestatdClusterStatus>;
-  readonly problems: readonly string[];
+  readonly problems: readonly RecoveryProblem[];
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
 
@@ -241,7 +272,14 @@ async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, c
   return {
     unreachableStorages,
     broadcast: files.broadcast,
-    problems: listClusterRecoveryProblems(node, expected, now, waiting, context.getClusterState().membership.kind === 'lone'),
+    problems: listClusterRecoveryProblems(
+      node,
+      expected,
+      now,
+      waiting,
+      context.getClusterState().membership.kind === 'lone',
+      context.runtime.config.excluded_nodes,
+    ),
     down: now.resources.known ? listStoppedOnbootGuests(node, before, now.resources.value, waiting) : [],
   };
 }

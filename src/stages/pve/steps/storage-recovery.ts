@@ -7,6 +7,7 @@ import type { RedundancySystem } from '../../../model/cluster/storage-redundancy
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { readRedundantStorages, redundancySystemsQuery } from '../clients/redundancy/facts.ts';
+import type { RecoveryProblem } from '../../../gates/acceptance.ts';
 
 /** A baseline that was stored by 0.3.0 or earlier has no pool names, so no pool can be reported as missing. */
 export function listMissingZfsPools(
@@ -14,16 +15,18 @@ export function listMissingZfsPools(
   { zfsPools: before = [] }: NodeHealthBaseline,
   health: QueryResult<ZfsHealth>,
   names: QueryResult<readonly string[]>,
-): readonly string[] {
+): readonly RecoveryProblem[] {
   if (before.length === 0) return [];
-  if (!names.known) return [names.why];
+  if (!names.known) return [{ what: names.why }];
   const imported = health.known && health.value.kind === 'absent' ? [] : names.value;
-  return before.filter((pool) => !imported.includes(pool)).map((pool) => `ZFS pool ${pool} is no longer imported on ${node}`);
+  return before
+    .filter((pool) => !imported.includes(pool))
+    .map((pool) => ({ what: `ZFS pool ${pool} is no longer imported on ${node}`, key: { kind: 'zfs-pool', names: [pool] } }));
 }
 
 export interface RedundancyRecovery {
   /** The list has at most one entry, which covers all volumes. */
-  readonly problems: readonly string[];
+  readonly problems: readonly RecoveryProblem[];
   /** The system that is syncing. It is set only if the sync will resolve all problems. */
   readonly healingSystem?: RedundancySystem;
   readonly next?: string;
@@ -39,7 +42,7 @@ export async function checkRedundancyRecovery(node: string, before: NodeHealthBa
   if (baseline.length === 0) return { problems: [] };
   const shell = getHostShell(context, node);
   const { detected } = await runQueries(shell, { detected: redundancySystemsQuery });
-  if (!detected.known) return { problems: [detected.why] };
+  if (!detected.known) return { problems: [{ what: detected.why }] };
   const systems = detected.value.filter((system) => baseline.some((volume) => volume.system === system));
   const shortfalls = listRedundancyShortfalls(node, baseline, await readRedundantStorages(shell, systems));
   // A volume that will not heal by itself is named first, because it needs the administrator.
@@ -48,5 +51,7 @@ export async function checkRedundancyRecovery(node: string, before: NodeHealthBa
   if (first === undefined) return { problems: [] };
   const problem = shortfalls.length === 1 ? first.problem : `${first.problem}, and ${shortfalls.length - 1} more`;
   const next = `restore the redundancy, or accept the risk by adding ${first.system} to unchecked_storage; then: proxroll resume`;
-  return { problems: [problem], next, ...(stuck === undefined ? { healingSystem: first.system } : {}) };
+  const names = shortfalls.flatMap(({ remainingPaths }) => (remainingPaths === undefined ? [] : [remainingPaths]));
+  const key = names.length === shortfalls.length ? { key: { kind: 'multipath', names } as const } : {};
+  return { problems: [{ what: problem, ...key }], next, ...(stuck === undefined ? { healingSystem: first.system } : {}) };
 }

@@ -15,6 +15,8 @@ import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, ty
 import { readPmxcfsVersion, waitForPmxcfsChange } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
+import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
+import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
 export const freshClusterStateMaxAgeMs = 15_000;
@@ -59,7 +61,7 @@ export async function waitForChecksToPass(
     const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
     const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
     fresh = false;
-    const blocking = cluster === undefined ? [] : checks(cluster).filter(isBlockingFinding);
+    const blocking = cluster === undefined ? [] : listUnacceptedBlockers(checks(cluster), context);
     if (cluster !== undefined && blocking.length === 0) return cluster;
     const waitedFor = blocking.map(({ what }) => what).join('; ');
     const next = [...new Set(blocking.map((finding) => finding.next))].join('; ');
@@ -75,6 +77,7 @@ export async function waitForChecksToPass(
         what: waitedFor,
         seen: blocking.map(({ seen }) => seen).join('; '),
         next: `${next}; then: proxroll resume`,
+        ...(blocking.some(({ id }) => id !== undefined) ? { acceptable: listAcceptableFindings(blocking) } : {}),
       });
     if (context.stop.aborted && cluster !== undefined) throw buildStoppedPause(waitedFor);
     if (!warnedTimeouts.has(timeoutMs) && cluster !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
@@ -88,6 +91,10 @@ export async function waitForChecksToPass(
       await clock.sleep(Math.min(minPollIntervalMs, nextMs - clock.elapsed()), context.stop);
     } while (clock.elapsed() < nextMs && !context.stop.aborted);
   }
+}
+
+function listUnacceptedBlockers(findings: readonly Finding[], context: RunContext): readonly Finding[] {
+  return applyAcceptances(findings, listAcceptedIds(context.state()), 'resume').filter(isBlockingFinding);
 }
 
 /** How long the run waits for an unavailable storage, which may be served by a guest that is still booting. */
@@ -155,7 +162,7 @@ export async function waitForNodeChecksToPass(
  * - The node would fail to boot, in which case no boot entry may be set.
  */
 export function mustWaitBeforePreparingReboot(node: string, context: RunContext): boolean {
-  const blockers = buildNodeChecks(node, context, { reboots: true })(context.getClusterState()).filter(isBlockingFinding);
+  const blockers = listUnacceptedBlockers(buildNodeChecks(node, context, { reboots: true })(context.getClusterState()), context);
   return (
     getSelfClearingTimeoutMs(blockers) > blockerTimeoutMs ||
     blockers.some(({ check: word }) => word === 'next-boot' || word === 'boot-loader')

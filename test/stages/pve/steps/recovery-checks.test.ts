@@ -18,6 +18,15 @@ import {
 } from '../../../../src/stages/pve/steps/recovery-checks.ts';
 import { guest as buildGuest, ha, quorum, node, service, pveServiceNames, storage } from '../../../builders.ts';
 
+const describeNode = (...args: Parameters<typeof listNodeRecoveryProblems>) => listNodeRecoveryProblems(...args).map(({ what }) => what);
+const describeCluster = (
+  name: string,
+  baseline: NodeHealthBaseline,
+  now: ClusterHealthReadings,
+  pendingVmids: readonly number[],
+  isStandalone: boolean,
+) => listClusterRecoveryProblems(name, baseline, now, pendingVmids, isStandalone, []).map(({ what }) => what);
+
 const before: NodeHealthBaseline = {
   bootId: 'before',
   failedUnits: ['old.service'],
@@ -67,13 +76,12 @@ const wrongInside: readonly (readonly [description: string, differs: Partial<Nod
   ['a link of corosync that is dead', { corosyncLinks: knownValue([]) }, 'corosync on pve3: link 0 to node 1 is not connected'],
   ['a clock that is not synchronised', { clockSynchronised: knownValue(false) }, 'the clock of pve3 is not synchronised yet'],
 ];
-test('finds no problem on an unchanged node', () => assert.deepEqual(listNodeRecoveryProblems('pve3', before, inside, false, false), []));
+test('finds no problem on an unchanged node', () => assert.deepEqual(describeNode('pve3', before, inside, false, false), []));
 for (const [description, differs, missing] of wrongInside)
-  test(`reports ${description}`, () =>
-    assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, ...differs }, false, false), [missing]));
+  test(`reports ${description}`, () => assert.deepEqual(describeNode('pve3', before, { ...inside, ...differs }, false, false), [missing]));
 for (const name of Object.keys(inside) as (keyof NodeHealthReadings)[])
   test(`reports a problem if ${name} cannot be read`, () =>
-    assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, [name]: unknownValue('it did not say') }, false, false), [
+    assert.deepEqual(describeNode('pve3', before, { ...inside, [name]: unknownValue('it did not say') }, false, false), [
       'it did not say',
     ]));
 
@@ -98,7 +106,7 @@ test('adds up the start delays of the onboot guests of the node', () => {
 
 test('ignores missing bridges and VLANs that a guest had created', () => {
   const had = { ...before, links: ['eno1', 'eno1.100', 'eno1.20', 'vmbr0', 'vmbr0v100', 'vmbr1.100', 'wanv6'] };
-  assert.deepEqual(listNodeRecoveryProblems('pve3', had, { ...inside, links: knownValue(['eno1', 'vmbr0']) }, false, false), [
+  assert.deepEqual(describeNode('pve3', had, { ...inside, links: knownValue(['eno1', 'vmbr0']) }, false, false), [
     'network interface eno1.20 on pve3 is no longer up',
     'network interface vmbr1.100 on pve3 is no longer up',
     'network interface wanv6 on pve3 is no longer up',
@@ -115,9 +123,7 @@ test('waits for a resilvering pool but not for a healthy one', () => {
     seen: 'seen',
   });
   const zfs = knownValue({ kind: 'unhealthy' as const, text: '', pools: [pool('rpool', 'whole'), pool('tank', 'healing')] });
-  assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, zfs }, false, false), [
-    'pool tank of pve3 is being resilvered: seen',
-  ]);
+  assert.deepEqual(describeNode('pve3', before, { ...inside, zfs }, false, false), ['pool tank of pve3 is being resilvered: seen']);
   assert.equal(countResilveringPools(zfs), 1);
   assert.equal(
     countResilveringPools(knownValue({ kind: 'unhealthy', text: '', pools: [pool('rpool', 'whole'), pool('tank', 'sick')] })),
@@ -127,19 +133,19 @@ test('waits for a resilvering pool but not for a healthy one', () => {
 
 test('does not wait for time synchronisation while guests are stopped, because one may be the router', () => {
   const now = { ...inside, clockSynchronised: knownValue(false) };
-  assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, true), []);
-  assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, false), ['the clock of pve3 is not synchronised yet']);
+  assert.deepEqual(describeNode('pve3', before, now, false, true), []);
+  assert.deepEqual(describeNode('pve3', before, now, false, false), ['the clock of pve3 is not synchronised yet']);
 });
 
 test('requires neither quorum nor corosync links on a standalone node', () =>
   assert.deepEqual(
-    listNodeRecoveryProblems('pve1', before, { ...inside, quorum: unknownValue('none'), corosyncLinks: unknownValue('none') }, true, false),
+    describeNode('pve1', before, { ...inside, quorum: unknownValue('none'), corosyncLinks: unknownValue('none') }, true, false),
     [],
   ));
 test('ignores facts that were unknown before the reboot', () => {
   const { bootId, failedUnits, activeServices, storages } = before;
   const now = { ...inside, links: unknownValue('no ip'), corosyncLinks: knownValue([]), clockSynchronised: knownValue(false) };
-  assert.deepEqual(listNodeRecoveryProblems('pve3', { bootId, failedUnits, activeServices, storages }, now, false, false), []);
+  assert.deepEqual(describeNode('pve3', { bootId, failedUnits, activeServices, storages }, now, false, false), []);
   assert.deepEqual(listNewKernelErrors({ bootId, failedUnits, activeServices, storages }, ['a']), []);
 });
 test('recognises kernel errors in the baseline of an older release', () =>
@@ -191,12 +197,11 @@ const wrongOutside: readonly (readonly [description: string, differs: Partial<Cl
   ],
 ];
 test('finds no problem if the cluster sees the node as before', () =>
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, outside, [], false), []));
+  assert.deepEqual(describeCluster('pve3', before, outside, [], false), []));
 for (const [description, differs, missing] of wrongOutside)
-  test(`reports ${description}`, () =>
-    assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, ...differs }, [], false), missing));
+  test(`reports ${description}`, () => assert.deepEqual(describeCluster('pve3', before, { ...outside, ...differs }, [], false), missing));
 test('ignores a guest that the run will start later', () =>
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, resources: knownValue(stoppedGuest) }, [101], false), []));
+  assert.deepEqual(describeCluster('pve3', before, { ...outside, resources: knownValue(stoppedGuest) }, [101], false), []));
 test('ignores an unreachable storage while guests are stopped, because one may serve it', () => {
   const nas = (pve1: boolean) => ({
     ...outside,
@@ -205,14 +210,14 @@ test('ignores an unreachable storage while guests are stopped, because one may s
       storages: [storage('pve3', 'local'), storage('pve3', 'nfs', { available: false }), storage('pve1', 'nfs', { available: pve1 })],
     }),
   });
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(false), [102], false), []);
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(true), [102], false), ['storage nfs is not available on pve3']);
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(false), [], false), ['storage nfs is not available on pve3']);
+  assert.deepEqual(describeCluster('pve3', before, nas(false), [102], false), []);
+  assert.deepEqual(describeCluster('pve3', before, nas(true), [102], false), ['storage nfs is not available on pve3']);
+  assert.deepEqual(describeCluster('pve3', before, nas(false), [], false), ['storage nfs is not available on pve3']);
 });
 test('reports a missing cluster on a member but not on a standalone node', () => {
   const alone: ClusterHealthReadings = { ...outside, members: knownValue({ kind: 'lone' as const, ownNode: 'pve1' }) };
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], true), []);
-  assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], false), [
+  assert.deepEqual(describeCluster('pve3', before, alone, [], true), []);
+  assert.deepEqual(describeCluster('pve3', before, alone, [], false), [
     'pve1 has had no contact with the cluster since its pve-cluster service started',
   ]);
 });

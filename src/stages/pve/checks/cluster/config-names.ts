@@ -23,10 +23,10 @@ export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, co
         `the nodes are ${formatList(nodes)}`,
       ),
     );
-  const rebootOverrides = Object.keys(config.reboot_by_node)
-    .filter((name) => !nodes.includes(name))
-    .map((name) => {
-      const path = ['reboot_by_node', name];
+  const overrides = (['reboot_by_node', 'ssh_port_by_node'] as const)
+    .flatMap((key) => Object.keys(config[key]).map((name) => ({ name, path: [key, name] })))
+    .filter(({ name }) => !nodes.includes(name))
+    .map(({ name, path }) => {
       return describeUnknownName(
         path.join('.'),
         formatConfigKeyWithLocation(config, path),
@@ -38,13 +38,7 @@ export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, co
   const requested = only
     .filter((name) => !nodes.includes(name))
     .map((name) => describeUnknownName('--node', '--node', `node ${name}`, `the nodes are ${formatList(nodes)}`));
-  return [
-    excluded,
-    rebootOverrides,
-    requested,
-    checkConfiguredVmids(cluster.guests, config, scope),
-    checkMemoryReserve(cluster, config),
-  ].flat();
+  return [excluded, overrides, requested, checkConfiguredVmids(cluster.guests, config, scope), checkMemoryReserve(cluster, config)].flat();
 };
 
 /** Reports guest policies whose VMID does not exist in the cluster, because the VMID may be mistyped. */

@@ -12,6 +12,7 @@ import {
 } from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
+import { isToleratedOfflineNode } from './offline-nodes.ts';
 
 /** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
@@ -26,7 +27,9 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
   const hasActiveServices = activeHa.services.some((service) => service.requested !== 'ignored');
   return [
     hasActiveServices ? checkHaMaster(activeHa) : [],
-    context.cluster.nodes.flatMap((node) => checkHaNode(node.name, activeHa.nodes[node.name], hasActiveServices, context)),
+    context.cluster.nodes
+      .filter((node) => !isToleratedOfflineNode(node, context))
+      .flatMap((node) => checkHaNode(node.name, activeHa.nodes[node.name], hasActiveServices, context)),
     activeHa.services.flatMap((service) => checkHaService(service, activeHa, context)),
   ].flat();
 };

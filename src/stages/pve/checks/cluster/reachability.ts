@@ -1,18 +1,21 @@
 /** Checks that every node is online and reachable over SSH. */
 import type { HostFailureCode, NodeFacts } from '../../../../model/cluster/node.ts';
 import type { PreflightCheck, PreflightCheckFindings } from '../check-context.ts';
+import type { Config } from '../../../../config/schema.ts';
+import { getNodeSshPort } from '../../../../config/node-settings.ts';
+import { describeOfflineNode } from './offline-nodes.ts';
 
 /** Checks that every node to be patched accepts an SSH login and presents a host key that the cluster knows. */
 export const checkSshAccess: PreflightCheck = ({ cluster, config, checkedNodes }) =>
   // Offline nodes are reported by `checkNodesOnline`.
   cluster.nodes
     .filter((node) => node.online && !node.host.answered)
-    .flatMap((node) => describeUnreachableNode(node, checkedNodes.includes(node), config.ssh_user));
+    .flatMap((node) => describeUnreachableNode(node, checkedNodes.includes(node), config));
 
-function describeUnreachableNode(node: NodeFacts, isRequired: boolean, user: string): PreflightCheckFindings {
+function describeUnreachableNode(node: NodeFacts, isRequired: boolean, config: Config): PreflightCheckFindings {
   if (node.host.answered) return [];
   const { code, why } = node.host;
-  const { what, next, refused } = explainSshFailure(code, node, user);
+  const { what, next, refused } = explainSshFailure(code, node, config);
   if (!isRequired)
     return { severity: 'warning', subject: node.name, what: `${what}; it will not be patched or receive guests`, seen: why, next };
   return { severity: refused ? 'blocker' : 'unknown', subject: node.name, what, seen: why, next };
@@ -21,14 +24,16 @@ function describeUnreachableNode(node: NodeFacts, isRequired: boolean, user: str
 function explainSshFailure(
   code: HostFailureCode,
   { name, address }: NodeFacts,
-  user: string,
+  config: Config,
 ): { readonly what: string; readonly next: string; readonly refused: boolean } {
   const target = address ?? name;
+  const { ssh_user: user } = config;
+  const port = getNodeSshPort(config, name);
   switch (code) {
     case 'unreachable':
       return {
         what: `${name} cannot be reached over ssh`,
-        next: `check that sshd is running on ${name} and that port 22 of ${target} is not blocked`,
+        next: `check that sshd is running on ${name} and that port ${port} of ${target} is not blocked; if sshd uses another port, set ssh_port or ssh_port_by_node.${name}`,
         refused: false,
       };
     case 'host-key':
@@ -40,7 +45,7 @@ function explainSshFailure(
     case 'login':
       return {
         what: `${name} refuses the SSH login for ${user}`,
-        next: `make sure that this command works on the local node: ssh -o HostKeyAlias=${name} ${user}@${target} true`,
+        next: `make sure that this command works on the local node: ssh ${port === 22 ? '' : `-p ${port} `}-o HostKeyAlias=${name} ${user}@${target} true`,
         refused: true,
       };
     case 'no-answer':
@@ -54,15 +59,9 @@ function explainSshFailure(
   }
 }
 
-/** Checks that all nodes are online, including excluded ones, because an offline node already uses up the cluster's fault tolerance. */
-export const checkNodesOnline: PreflightCheck = ({ cluster }) =>
-  cluster.nodes
-    // A node that has not joined its cluster cannot tell whether the other nodes are online.
-    .filter((node) => !node.online && !(cluster.membership.kind === 'cluster' && cluster.membership.unheard !== undefined))
-    .map((node) => ({
-      severity: 'blocker',
-      subject: node.name,
-      what: `${node.name} is offline`,
-      seen: 'corosync on the local node does not list that node as a member',
-      next: `start ${node.name} and wait until it is back; only if it is permanently gone and will never boot again: pvecm delnode ${node.name}`,
-    }));
+export const checkNodesOnline: PreflightCheck = (context) => {
+  const { membership, nodes } = context.cluster;
+  // A node that has not joined its cluster cannot tell whether the other nodes are online.
+  if (membership.kind === 'cluster' && membership.unheard !== undefined) return [];
+  return nodes.filter((node) => !node.online).map((node) => describeOfflineNode(node, context));
+};

@@ -94,6 +94,7 @@ function describeMissingBackups(
       seen: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
       next: formatBackupCommands(withoutBackup, cluster),
       ...(titles.length === 1 ? {} : { guests: titles }),
+      ...(severity === 'blocker' ? { key: { kind: 'backup', names: withoutBackup.map(({ guest }) => `${guest.vmid}`) } } : {}),
     },
   ];
 }

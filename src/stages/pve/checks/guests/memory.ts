@@ -4,8 +4,8 @@ import { isBasicHaScheduler } from '../../clients/ha-scheduler.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
-import { planNodeEvacuation } from '../../plan/guest-moves.ts';
-import { buildClusterPlan } from '../../plan/plan.ts';
+import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { planCheckedMoves, suggestMemorySettings } from './memory-fixes.ts';
 import { getGuestPlacementForDrain } from './placement.ts';
 import {
   buildReadFailureFinding,
@@ -22,26 +22,28 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
   // The migrations of the whole run are planned together, because a guest that does not fit on any node now may fit after another guest has
   // moved.
   const isSolvable = moves === undefined || moves.kind === 'planned';
+  const settings = isSolvable ? [] : suggestMemorySettings(context);
   // `sentTo` is the target node that the HA manager would pick. If it is set, planning failed because of that particular target, not
   // because the cluster has too little memory in total.
-  if (!isSolvable && moves.sentTo !== undefined) return describeFailedPlan(moves, context);
+  if (!isSolvable && moves.sentTo !== undefined) return addFixes(describeFailedPlan(moves, context), settings);
   const perNodeFindings = context.checkedNodes.flatMap((node) =>
     isSolvable && context.willEvacuate(node.name)
       ? []
       : describeMemoryShortage(getGuestPlacementForDrain(node.name, context), node.name, context),
   );
-  return isSolvable || perNodeFindings.some((finding) => finding.subject === moves.node)
-    ? perNodeFindings
-    : [...perNodeFindings, describeFailedPlan(moves, context)];
+  const findings =
+    isSolvable || perNodeFindings.some((finding) => finding.subject === moves.node)
+      ? perNodeFindings
+      : [...perNodeFindings, describeFailedPlan(moves, context)];
+  return findings.map((finding) => addFixes(finding, settings));
 };
 
 type FailedMovePlan = Exclude<MigrationPlanSummary, { kind: 'planned' }>;
 
-/** Plans the guest migrations to check: those of the whole run at its start, or later only those of the next node to be patched. */
-function planCheckedMoves({ cluster, config, scope }: PreflightContext): MigrationPlanSummary | undefined {
-  return scope.when === 'start'
-    ? buildClusterPlan(cluster, config, scope.only ?? []).moves
-    : planNodeEvacuation(scope.node, cluster, config);
+function addFixes(finding: FindingWithoutCheckName, settings: readonly SuggestedFix[]): FindingWithoutCheckName {
+  if (settings.length === 0 || finding.severity !== 'blocker') return finding;
+  const fixes = [{ how: finding.next }, ...settings];
+  return { ...finding, next: formatSuggestedFixes(fixes), fixes };
 }
 
 /** Builds the finding for a migration plan that failed for a reason other than the total free memory of the other nodes. */
@@ -82,7 +84,7 @@ function describeFailedPlan(
         ? `${node} cannot be drained: the other nodes have too little memory`
         : `could not find a node for every guest on ${node}`,
     seen: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
-    next: `free ${formatBytes(missingBytes)} there, give guests on ${node} the shutdown policy, or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
+    next: `free ${formatBytes(missingBytes)} there, or give guests on ${node} the shutdown policy`,
   };
 }
 
@@ -120,7 +122,7 @@ function describeMemoryShortage(
     seen:
       `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; cannot place ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
       `${smallestShortage === undefined ? '' : `: ${smallestShortage.node} needs ${formatBytes(smallestShortage.bytes)} more`}`,
-    next: `stop or shrink guests, give some guests on ${node} the shutdown policy, or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
+    next: `stop or shrink guests, or give some guests on ${node} the shutdown policy`,
   };
 }
 

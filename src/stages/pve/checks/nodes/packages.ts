@@ -49,6 +49,12 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFi
     what: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
     seen: texts.slice(0, 5).join('; '),
     next: 'a repository changed between refreshes, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
+    key: {
+      kind: 'package-versions',
+      names: mismatched.flatMap(([name, byVersion]) =>
+        [...byVersion].flatMap(([version, nodes]) => nodes.map((node) => `${node}:${name}=${version}`)),
+      ),
+    },
   };
 }
 

@@ -1,6 +1,6 @@
 /** Checks that storages are available and ZFS pools are healthy. */
-import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
-import { mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
+import type { ClusterState, StorageFacts } from '../../../../model/cluster/cluster-state.ts';
+import { listActiveGuests, mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
 import {
   buildReadFailureFinding,
   type PreflightCheck,
@@ -31,9 +31,18 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
         next: isServerStopped
           ? 'no action is needed if the storage is served by a guest that this run has stopped'
           : `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`,
+        ...(isBlocking && !mayBeInUse(row, cluster) ? { key: { kind: 'storage', names: [row.storage] } as const } : {}),
       };
     });
 };
+
+/** The outage of a storage cannot be accepted while a guest on the node may be writing to it, because stopping that guest loses data. */
+function mayBeInUse({ node, storage }: StorageFacts, cluster: ClusterState): boolean {
+  if (!cluster.guests.known) return true;
+  return listActiveGuests(cluster, node).some(
+    ({ config }) => !config.known || config.value.volumes.some((volume) => volume.storage === storage),
+  );
+}
 
 function storesGuestDisks(row: StorageFacts): boolean {
   return row.content.includes('images') || row.content.includes('rootdir');

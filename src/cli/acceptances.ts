@@ -1,0 +1,32 @@
+/** Checks the ids given with `--accept` before the service is started, so that a mistake is reported at once. */
+import { decideAcceptances } from '../gates/acceptance.ts';
+import type { AcceptableFinding } from '../model/run/acceptance.ts';
+import { formatList } from '../model/text/format.ts';
+import { CommandRefusedError } from './errors.ts';
+
+/**
+ * Returns one notice for each finding that the ids newly accept.
+ *
+ * @param acceptedIds - The ids that the run has already accepted. Repeating one of them is harmless.
+ * @throws CommandRefusedError if an id matches none of the reported findings.
+ */
+export function describeAcceptancesOrThrow(
+  accept: readonly string[],
+  reported: readonly AcceptableFinding[],
+  acceptedIds: readonly string[] = [],
+): readonly string[] {
+  const { granted, unmatched } = decideAcceptances({
+    trigger: { kind: 'operator', accept },
+    reported,
+    acceptedIds,
+    by: undefined,
+    atMs: 0,
+  });
+  if (unmatched.length === 0) return granted.map(({ id, what }) => `Accepting ${id} for this run: ${what}`);
+  const ids = [...new Set(reported.map(({ id }) => id))].filter((id) => !acceptedIds.includes(id));
+  throw new CommandRefusedError(
+    `cannot accept ${formatList(unmatched)}: no current finding has ${unmatched.length === 1 ? 'this id' : 'these ids'}`,
+    ids.length === 0 ? 'no finding can be accepted now' : `these can be accepted now: ${formatList(ids)}`,
+    'correct the id, or leave it out if the problem is solved; a finding that is printed without an id cannot be accepted',
+  );
+}

@@ -1,0 +1,40 @@
+/** Collects the facts for the acceptance gate when a run starts or resumes. */
+import { decideAcceptances, listAcceptableFindings } from '../../gates/acceptance.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { listAcceptedIds, type AcceptedFinding } from '../../model/run/acceptance.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import type { RunState } from '../journal/run-state.ts';
+import type { RunOptions } from '../lifecycle/execute-run.ts';
+import type { Runtime } from '../runtime.ts';
+
+/** Returns the acceptances for the `run.began` event, or `undefined` if there are none. */
+export function collectAcceptancesAtStart(
+  { ports }: Runtime,
+  { trigger, by }: RunOptions,
+  findings: readonly Finding[],
+): readonly AcceptedFinding[] | undefined {
+  const reported = listAcceptableFindings(findings);
+  const { granted } = decideAcceptances({ trigger, reported, acceptedIds: [], by, atMs: ports.clock.now() });
+  return granted.length === 0 ? undefined : granted;
+}
+
+/**
+ * Returns all acceptances of the run for the `run.resumed` event, or `undefined` if none is new. The user may accept a cause of the pause,
+ * or a finding that `proxroll check` reports now.
+ */
+export function collectAcceptancesAtResume(
+  { ports, stages, config }: Runtime,
+  { trigger, by }: RunOptions,
+  state: RunState,
+  cluster: ClusterState,
+): readonly AcceptedFinding[] | undefined {
+  const { run, loans, phase, paused, accepted = [] } = state;
+  const request = { trigger, acceptedIds: listAcceptedIds(state), by, atMs: ports.clock.now() };
+  const causes = (phase === 'paused' ? paused?.acceptable : undefined) ?? [];
+  let decision = decideAcceptances({ ...request, reported: causes });
+  if (decision.unmatched.length > 0) {
+    const current = listAcceptableFindings(stages.nodes.check(cluster, config, { run, loans, only: [] }));
+    decision = decideAcceptances({ ...request, reported: [...causes, ...current] });
+  }
+  return decision.granted.length === 0 ? undefined : [...accepted, ...decision.granted];
+}

@@ -1,0 +1,49 @@
+/** Reports an offline node. It blocks the run unless it is an excluded node that is switched off. */
+import { isSetInConfigFile } from '../../../../config/source.ts';
+import { judgeOfflineNode, type OfflineNodeVerdict } from '../../../../gates/offline-nodes.ts';
+import type { NodeFacts } from '../../../../model/cluster/node.ts';
+import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
+import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
+import { assessQuorumWithoutNode } from './quorum.ts';
+
+export function isToleratedOfflineNode(node: NodeFacts, context: PreflightContext): boolean {
+  return !node.online && judgeNode(node, context) === 'tolerated';
+}
+
+function judgeNode({ name, host }: NodeFacts, { cluster: { membership, nodes }, config, scope }: PreflightContext): OfflineNodeVerdict {
+  return judgeOfflineNode({
+    isExcluded: config.excluded_nodes.includes(name),
+    isReachable: host.answered,
+    hostsMovedGuests: (scope.loans ?? []).some((change) => 'to' in change && change.to === name),
+    configuredNodeVotes: nodes.reduce((sum, { votes }) => sum + votes, 0),
+    quorum: membership.kind === 'cluster' && membership.quorum.known ? membership.quorum.value : undefined,
+  });
+}
+
+export function describeOfflineNode(node: NodeFacts, context: PreflightContext): FindingWithoutCheckName {
+  const { name } = node;
+  const verdict = judgeNode(node, context);
+  const offline = { subject: name, what: `${name} is offline`, seen: 'corosync on the local node does not list that node as a member' };
+  if (verdict === 'tolerated')
+    return { ...offline, severity: 'warning', next: 'no action needed if it is meant to be off; it is listed in excluded_nodes' };
+  const start = `start ${name} and wait until it is back; only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
+  if (verdict === 'votes-overridden')
+    return { ...offline, severity: 'blocker', seen: `${offline.seen}, and the expected votes have been lowered`, next: start };
+  // A node that fails during a run was not switched off on purpose, so excluding it is only suggested at the start.
+  if (verdict !== 'not-excluded' || context.scope.when !== 'start' || !keepsQuorumDuringReboots(context))
+    return { ...offline, severity: 'blocker', next: start };
+  const offlineNames = context.cluster.nodes.filter(({ online }) => !online).map((other) => other.name);
+  const fixes = [
+    { how: start },
+    isSetInConfigFile(context.config, ['excluded_nodes'])
+      ? { how: `if it is meant to be off, add ${name} to excluded_nodes` }
+      : { how: 'if it is meant to be off, continue without it', lines: [`excluded_nodes: [${offlineNames.join(', ')}]`] },
+  ];
+  return { ...offline, severity: 'blocker', next: formatSuggestedFixes(fixes), fixes };
+}
+
+function keepsQuorumDuringReboots({ cluster: { membership, nodes }, checkedNodes }: PreflightContext): boolean {
+  if (membership.kind === 'lone' || !membership.quorum.known) return false;
+  const { value: quorum } = membership.quorum;
+  return checkedNodes.every(({ name }) => assessQuorumWithoutNode(quorum, nodes, name).kind === 'yes');
+}

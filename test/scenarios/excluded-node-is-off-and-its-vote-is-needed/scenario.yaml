@@ -1,0 +1,9 @@
+intent: An excluded node that is off must block the run if a reboot would then cost quorum
+world: three-nodes
+due: [pve2]
+nodes: { pve3: { off: true } }
+guests: { 103: { on: pve1 } }
+config: { excluded_nodes: [pve3] }
+expect:
+  run: blocked
+  nodes: { each: { reboots: 0 } }
