@@ -91,6 +91,8 @@ const helps: readonly [argv: string, text: string][] = [
       --node <name>    limit the run to this node; can be repeated
       --stage <name>   limit the run to this stage: pve, guests, machines, unifi,
                        certificates or exporters; can be repeated
+      --accept <id>    accept the finding with this id for this run only; can be
+                       repeated
       --plan <digest>  run this plan without asking; abort if the plan has changed
       --now            ignore the maintenance windows for this run
   --reboot-only    reboot every node once without installing updates
