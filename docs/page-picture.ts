@@ -24,6 +24,7 @@ try {
 }
 
 async function savePicture(tab: Page, name: string): Promise<void> {
+  await tab.evaluate('scrollTo(0, 0)');
   // Playwright's own screenshots cannot be WebP.
   const devTools = await tab.context().newCDPSession(tab);
   const { data } = await devTools.send('Page.captureScreenshot', { format: 'webp', quality: 88 });
