@@ -95,6 +95,11 @@ export const proofCatalog = {
     summary: "Debian's own exporter on a node and another machine, scraped by a real Prometheus",
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
   },
+  hooks: {
+    usage: 'DEB',
+    summary: "real hooks across the local node's reboot, including ones that hang, flood their output or leave children",
+    variants: [['trixie', '--nodes', '1']],
+  },
   rehearse: {
     usage: 'DEB',
     summary: 'verifies that proxroll rehearse predicts the run on the booted cluster and changes nothing',

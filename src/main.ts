@@ -81,6 +81,7 @@ const environment: CliEnvironment = {
     });
   },
   ...(existsSync('/run/systemd/system') ? { openTimer } : {}),
+  openLocalShell: async () => (await import('./adapters/shell/local-shell.ts')).createLocalShell({ clock }),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactSecrets(text)),
   appendText: async (file, text) =>

@@ -56,7 +56,24 @@ const blindReboot = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
   reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
 });
 
+const hookScenario = `${threeNodeScenario}nodes: { pve1: { files: { /usr/local/sbin/hook: '#!/bin/sh' } } }
+config: { hooks: { mine: { for: nodes, before: /usr/local/sbin/hook, after: /usr/local/sbin/hook } } }`;
+
+/** The commands of one phase are never started, and their missing result is read as success. */
+function skipHookPhase(phase: 'before' | 'after'): (real: Ports) => Ports {
+  return (real) => {
+    const run: Shell['run'] = async (host, command) => {
+      if (command.argv.includes(`--setenv=PROXROLL_PHASE=${phase}`)) return buildSuccessResult('');
+      const result = await real.shell.run(host, command);
+      return command.argv.includes('hook-result') && result.stdout === '' ? buildSuccessResult('exit 0\n\n') : result;
+    };
+    return { ...real, shell: { ...real.shell, run } };
+  };
+}
+
 export const plantedBugs: readonly PlantedBug[] = [
+  { invariant: 30, bug: 'an "after" hook that never started counts as done', scenario: hookScenario, ports: skipHookPhase('after') },
+  { invariant: 31, bug: 'a "before" hook that never started counts as consent', scenario: hookScenario, ports: skipHookPhase('before') },
   {
     invariant: 24,
     bug: 'a running VM counts as one whose guest agent answers',

@@ -13,6 +13,7 @@ import type { Scenario } from '../sim/scenario/scenario.ts';
 import { generateSeedWorld, formatSeedWorld } from './seed-world.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
+import type { WorldSpec } from '../sim/world/spec.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -50,9 +51,10 @@ export function serializeSeedAsScenario(seed: number): string {
 function generateScenario(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
   const drawn = generateSeedWorld(seed);
   const chance = drawFaultSwarm(new SeededRandom(seed));
-  const { world, ownNode } = drawn;
+  const { ownNode } = drawn;
+  const { world, hooks } = drawHooks(seed, drawn.world, ownNode);
   const { timer, ...start } = drawStart(seed);
-  const config = { ...drawn.config, ...omitUndefined({ timer }) };
+  const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
   return {
     scenario: { ...scenarioDefaults, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
     drawn: [
@@ -61,6 +63,24 @@ function generateScenario(seed: number): { readonly scenario: Scenario; readonly
       `swarm: ${formatFaultSwarm(chance)}`,
     ],
   };
+}
+
+/** A fifth of the worlds have hooks. Their programs may be slow, fail once or ask once to be run again, but they succeed in the end. */
+function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly world: WorldSpec; readonly hooks?: object } {
+  const stream = new SeededRandom(seed).stream('hooks');
+  if (!stream.chance(0.2)) return { world };
+  const files: Record<string, string> = {};
+  const drawProgram = (name: string): string => {
+    const once = (exitCode: number) => `test -e /root/${name} || { touch /root/${name}; exit ${exitCode}; }`;
+    files[`/usr/local/sbin/${name}`] = `#!/bin/sh\n${stream.pick(['true', 'sleep 20', 'sleep 600 &', once(75), once(1)])}\n`;
+    return `/usr/local/sbin/${name}`;
+  };
+  const scopes = stream.shuffled(['run', 'nodes', 'guests', 'machines']).slice(0, 1 + stream.int(4));
+  const hooks = Object.fromEntries(
+    scopes.map((scope) => [scope, { for: scope, before: drawProgram(`before-${scope}`), after: drawProgram(`after-${scope}`) }]),
+  );
+  const own = world.nodes[ownNode];
+  return { world: { ...world, nodes: { ...world.nodes, [ownNode]: { ...own, files: { ...own?.files, ...files } } } }, hooks };
 }
 
 type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };

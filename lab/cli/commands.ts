@@ -25,6 +25,7 @@ import type { LabRun } from '../isolation/lab-run.ts';
 import type { LabRequest } from './request.ts';
 import type { Verdict } from '../verification/verdict.ts';
 import { proveUpdates } from '../updates/prove.ts';
+import { proveHooks } from '../hooks/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
@@ -46,6 +47,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   devices: proveDevices,
   certificates: proveCertificates,
   exporters: proveExporters,
+  hooks: proveHooks,
   rehearse: proveRehearsal,
 };
 

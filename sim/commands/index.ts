@@ -75,6 +75,7 @@ import { simulateSystemctl } from './system/systemctl.ts';
 import { simulateSystemdRun } from './system/systemd-run.ts';
 import { simulateNeedrestart } from './packages/needrestart.ts';
 import { simulateZpool } from './storage/zpool.ts';
+import { simulateNamei } from './system/hook.ts';
 
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
@@ -119,6 +120,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   mkdir: simulateMkdir,
   multipathd: simulateMultipathd,
   mv: simulateMv,
+  namei: simulateNamei,
   netstat: simulateNetstat,
   od: simulateOd,
   'omv-rpc': simulateOmvRpc,

@@ -30,6 +30,7 @@ export type SimUnitState =
 export interface SimUnit {
   readonly name: string;
   readonly argv: Argv;
+  readonly environment?: Readonly<Record<string, string>>;
   readonly remainAfterExit: boolean;
   readonly collect: boolean;
   state: SimUnitState;

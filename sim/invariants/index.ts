@@ -31,6 +31,7 @@ import {
   checkNodesRebootedOnce,
   checkReportedNodesPatched,
 } from './nodes.ts';
+import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -69,6 +70,8 @@ export const invariants: readonly Invariant[] = [
   { number: 27, name: 'Ceph daemons stop only when Ceph can spare them', findViolation: checkCephDaemonsStoppedSafely },
   { number: 28, name: 'no OSD is left stopped', findViolation: checkNoOsdLeftStopped },
   { number: 29, name: 'no node is rebooted while the copy on another node is catching up', findViolation: checkNoRebootDuringResync },
+  { number: 30, name: 'every "before" hook that started gets its "after" hook', findViolation: checkAfterHooksRan },
+  { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
 ];
 
 /** Returns one line for each invariant that was broken. */

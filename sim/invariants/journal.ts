@@ -193,6 +193,7 @@ function listReportedLeftovers(journal: RunHistory['journal']): string[] {
 }
 
 function getReportedName(loan: TemporaryChange): string {
+  if (loan.kind === 'hook') return `hook ${loan.call.hook} after ${loan.call.subject.title}`;
   return 'title' in loan ? loan.title : loan.kind === 'closed' ? loan.text : getTemporaryChangeId(loan);
 }
 

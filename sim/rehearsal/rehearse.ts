@@ -21,6 +21,7 @@ import { addExportersToWorld, omitSkippedExporters } from './cluster-copy/export
 import { addOperatingSystemsToWorld } from './cluster-copy/operating-systems.ts';
 import { addUnifiNetworksToWorld, omitSkippedDevices } from './cluster-copy/unifi.ts';
 import { planSimulatedCluster, listCopyDifferences, type DiscoveryWithPlan } from './compare-plans.ts';
+import { addHookProgramsToWorld, listUnsimulatedHooks } from './cluster-copy/hooks.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
@@ -51,7 +52,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
   const omitters = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
   const config = omitters.reduce((rest, without) => without(rest, real.plan), originalConfig);
   const copied = buildClusterCopy(real.snapshot);
-  const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld];
+  const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
   const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
   const simulated = await planSimulatedCluster(copy, config);
   const scenario: Scenario = {
@@ -70,7 +71,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     config,
     snapshot: simulated.snapshot,
     plan: simulated.plan,
-    missing: [...copy.missing, ...listCopyDifferences(real, simulated)],
+    missing: [...copy.missing, ...listUnsimulatedHooks(real.plan), ...listCopyDifferences(real, simulated)],
     real,
   };
 }

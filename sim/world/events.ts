@@ -82,6 +82,9 @@ export type WorldEvent =
   | { readonly type: 'crs'; readonly crs: string }
   /** A peer's reboot guard reported that the awaited node has not returned. `told` is the number of receivers that it also notified. */
   | { readonly type: 'guard.spoke'; readonly node: string; readonly awaited: string; readonly run: string; readonly told: number }
+  /** The program of a hook starts or ends. Its environment says which hook it is, and what it surrounds. */
+  | { readonly type: 'hook.started'; readonly environment: Readonly<Record<string, string>> }
+  | { readonly type: 'hook.ended'; readonly environment: Readonly<Record<string, string>>; readonly succeeded: boolean }
   /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
@@ -227,6 +230,9 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
         text: `says that ${event.awaited} is not back${event.told === 0 ? '' : `, to ${pluralize(event.told, 'receiver')} too`}`,
         isPrinted: true,
       };
+    case 'hook.started':
+    case 'hook.ended':
+      return { subject: 'hook', text: event.type === 'hook.started' ? 'starts' : 'ends', isPrinted: false };
     case 'machine':
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'door':

@@ -30,6 +30,7 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import type { UnifiDeviceList } from '../stages/unifi/list-devices.ts';
 import type { NotificationReceiverSet } from './actions/loaded-receivers.ts';
 import type { ReportWriteResult } from './actions/report-files.ts';
+import type { Shell } from '../ports/shell.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'> {
@@ -77,6 +78,8 @@ export interface CliEnvironment {
   connect(globals: GlobalCliOptions, config: Config, scope: CliRequiredAccess): Promise<CliActions>;
   /** Gives access to `proxroll.timer`. It is missing if this machine does not run systemd. */
   readonly openTimer?: () => Promise<RunTimer>;
+  /** Runs commands on this machine as the invoking user. This also works on a machine that is not a Proxmox VE node. */
+  openLocalShell(): Promise<Shell>;
   /** Reads a text file, and rejects with a Node.js system error if that fails. */
   readText(file: string): Promise<string>;
   /** Creates or overwrites a text file, and rejects with a Node.js system error if that fails. */

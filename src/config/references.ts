@@ -85,12 +85,20 @@ export function listNodeAndGuestReferences(config: Config): readonly ConfigRefer
       ...any(['certificates', name, 'files', 'on'], files?.on),
     ]),
     ...Object.entries(exporters).flatMap(([kind, { on }]) => on.flatMap((to) => any(['exporters', kind, 'on'], to))),
+    ...listHookReferences(config),
   ];
+}
+
+/** Lists the nodes and guests to which hooks are limited. */
+export function listHookReferences({ hooks }: Pick<Config, 'hooks'>): readonly ConfigReference[] {
+  return Object.entries(hooks).flatMap(([name, { for: scope, only = [] }]) =>
+    scope === 'nodes' || scope === 'guests' ? only.map((to) => ({ path: ['hooks', name, 'only'], to })) : [],
+  );
 }
 
 /** Returns true if the setting at this path must name a node, and cannot name an entry under `machines`. */
 export function isNodeOnlyReference([key]: readonly string[]): boolean {
-  return key === 'excluded_nodes' || key === 'reboot_by_node' || key === 'ssh_port_by_node';
+  return key === 'excluded_nodes' || key === 'reboot_by_node' || key === 'ssh_port_by_node' || key === 'hooks';
 }
 
 export interface KnownNodesAndGuests {
@@ -125,13 +133,14 @@ export function findBrokenConfigReferences(config: Config, { nodes, guests }: Kn
 }
 
 /** Finds configured tags that no guest has. This is not an error, because a guest may get the tag later. */
-export function findUnusedConfigTags({ guests: settings }: Config, { guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
+export function findUnusedConfigTags({ guests: settings, hooks }: Config, { guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
   const tags = [...new Set([...guests.values()].flatMap((guest) => guest.tags))];
   const configuredTags = [
     ...Object.keys(settings.by_tag).map((tag) => ({ path: ['guests', 'by_tag', tag], tag })),
     ...(['patch_tags', 'never_patch_tags'] as const).flatMap((key) =>
       settings[key].map((tag, at) => ({ path: ['guests', key, `${at}`], tag })),
     ),
+    ...Object.entries(hooks).flatMap(([name, hook]) => (hook.tags ?? []).map((tag) => ({ path: ['hooks', name, 'tags'], tag }))),
   ];
   return configuredTags.flatMap(({ path, tag }) => {
     const resolved = findClosestMatch(tag, tags);

@@ -21,6 +21,7 @@ import {
   userNameSchema,
   vmidKeySchema,
 } from './sections/value-schemas.ts';
+import { hooksSchema } from './sections/hooks.ts';
 
 /** Accepts a node name. A fully qualified host name is shortened to the part before the first dot. */
 const nodeNameSchema = z
@@ -150,6 +151,7 @@ const keysSchema = z.strictObject({
     .describe(
       'Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you choose. `names` lists the host names that the certificate covers; `ca` is the machine that runs your CA, such as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) says where to install it. See `docs/certificates.md`.',
     ),
+  hooks: hooksSchema,
   exporters: exportersSchema,
   prometheus: prometheusSchema,
   receivers: z
@@ -427,6 +429,10 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
       : explainInvalidMachineName(String(to));
     if (why !== undefined && !isNodeOnlyReference(path)) addSchemaIssue(context, path, why);
   }
+  for (const [name, { for: scope, only = [] }] of Object.entries(config.hooks))
+    for (const machine of scope === 'machines' ? only : [])
+      if (typeof machine === 'string' && !Object.hasOwn(config.machines, machine))
+        addSchemaIssue(context, ['hooks', name, 'only'], `names ${machine}, but there is no such entry under machines`);
   if (upgrade === 'none' && reboot === 'never')
     addSchemaIssue(context, 'reboot', 'is set to never and upgrade is set to none, so a run would do nothing: change one of them');
   if (upgrade_also.length > 0 && upgrade !== 'security')

@@ -145,6 +145,7 @@ export class SimulatedNode {
       prompt: unavailable,
       loadReceivers: unavailable,
       machineKeys: unavailable,
+      openLocalShell: unavailable,
       readText: unavailable,
       writeText: unavailable,
       appendText: unavailable,

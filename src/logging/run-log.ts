@@ -27,6 +27,8 @@ import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
 import { describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
+import { judgeHookResult } from '../gates/hooks.ts';
+import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/run/hook.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -108,6 +110,10 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return info(`temporary: ${getTemporaryChangeLabel(event.loan)}`);
     case 'loan.returned':
       return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetailInParentheses(event.detail)}`);
+    case 'hook.started':
+      return info(`${formatHookTitle(event)}: started${event.outcome === undefined ? '' : ` (outcome: ${event.outcome})`}`);
+    case 'hook.ended':
+      return describeHookEnd(event, state);
     case 'guests.probed':
       return info(`${event.turn}: before their restart: ${event.guests.map(formatBaseline).join('; ')}`);
     case 'guest.leaving':
@@ -161,6 +167,14 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     default:
       return event satisfies never;
   }
+}
+
+function describeHookEnd(event: Extract<RunEvent, { type: 'hook.ended' }>, { hooks }: RunState): RunLogLine {
+  const call = hooks[event.number - 1];
+  if (call === undefined) throw new Error(`the journal ends hook command ${event.number}, which never started`);
+  const output = summarizeHookOutput(event);
+  const text = `${formatHookTitle(call)}: ${describeHookResult(event.result, call.timeoutMs)}${output === '' ? '' : ` (${output})`}`;
+  return judgeHookResult(event.result) === 'stop' ? warning(text) : info(text);
 }
 
 function describePause(event: Extract<RunEvent, { type: 'run.paused' }>, location: string | undefined): string {

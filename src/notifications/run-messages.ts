@@ -125,6 +125,8 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'steps.planned':
     case 'step.retried':
     case 'step.done':
+    case 'hook.started':
+    case 'hook.ended':
     case 'loan.taken':
     case 'loan.returned':
     case 'guest.leaving':

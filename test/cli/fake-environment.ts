@@ -48,6 +48,7 @@ export async function runFakeCli(
     readConfig: () => Promise.resolve({ config: configSchema.parse({}) }),
     loadReceivers: () => Promise.reject(new Error('no receivers in this test')),
     machineKeys: () => Promise.reject(new Error('no keys in this test')),
+    openLocalShell: () => Promise.reject(new Error('no shell in this test')),
     readText: () => Promise.reject(new Error('no file in this test')),
     writeText: () => Promise.reject(new Error('no file in this test')),
     appendText: () => Promise.reject(new Error('no file in this test')),

@@ -348,6 +348,7 @@ export class SimulatedProgram {
       page,
       machineKeys: () => Promise.reject(new Error('no keys here')),
       connect: (globals, config) => Promise.resolve(connect(globals, config)),
+      openLocalShell: () => Promise.reject(new Error('no local shell in this test')),
       readText: () => Promise.resolve(this.#config),
       appendText: (_file, text) => Promise.resolve(void (this.#config += text)),
       writeText: (file, text) => Promise.resolve(void this.written.set(file, secretsOut(text))),

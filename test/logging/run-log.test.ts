@@ -8,8 +8,30 @@ type Case<T extends RunEvent['type']> = readonly [event: Extract<RunEvent, { typ
 
 const moved = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (db)', home: 'pve2', to: 'pve3' } as const;
 
+const drainHookStarted = {
+  type: 'hook.started',
+  hook: 'drain',
+  phase: 'before',
+  subject: { kind: 'node', title: 'pve2', name: 'pve2', turn: 'pve2' },
+  command: ['/usr/local/sbin/drain'],
+  timeoutMs: 900_000,
+} as const;
+const hookEnded = { type: 'hook.ended', number: 1, output: [], leftovers: [] } as const;
+
 // There is one entry per type, so a new event does not compile until its log text has been decided.
 const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
+  'hook.started': [
+    [drainHookStarted, 'info', 'hook drain before pve2: started'],
+    [{ ...drainHookStarted, phase: 'after', outcome: 'paused' }, 'info', 'hook drain after pve2: started (outcome: paused)'],
+  ],
+  'hook.ended': [
+    [{ ...hookEnded, result: { kind: 'exited', exitCode: 75 } }, 'info', 'hook drain before pve2: is not ready yet'],
+    [
+      { ...hookEnded, result: { kind: 'timed-out' }, output: ['one', 'two', 'three', 'four'] },
+      'warning',
+      'hook drain before pve2: did not finish within 15 min and was stopped (two / three / four)',
+    ],
+  ],
   'run.began': [
     [
       { type: 'run.began', run: '20261122-0400-3fa9', node: 'pve1', bootId: 'b', version: '0.1.0', cluster: 'homelab', only: [] },
@@ -222,6 +244,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
 
 const state = toRunState([
   ...untilReboot,
+  [201, drainHookStarted],
   [201, { type: 'guest.leaving', vmid: 300, kind: 'qemu', title: 'vm 300', from: 'pve2', to: 'pve2', how: 'shutdown' }],
   [201, { type: 'guest.leaving', vmid: 301, kind: 'qemu', title: 'vm 301', from: 'pve2', to: 'pve2', how: 'start' }],
 ]);

@@ -150,6 +150,7 @@ const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   'ha-maintenance': true,
   noout: true,
   'osds-stopped': true,
+  hook: true,
   proxlb: true,
   rebalance: true,
   'kernel-trial': true,

@@ -111,6 +111,7 @@ const entrance: CliEnvironment = {
   loadReceivers: never,
   page: unusedPageHooks,
   machineKeys: () => Promise.reject(new Error('no keys here')),
+  openLocalShell: never,
   readText: never,
   writeText: never,
   appendText: never,

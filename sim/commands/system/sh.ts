@@ -24,6 +24,12 @@ import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
 import { replacedMappedFilesScript } from '../../../src/clients/linux/processes.ts';
 import { printChangelog } from '../packages/changelog.ts';
+import { printHookFiles, simulateHookSupervisor } from './hook.ts';
+import { hookSupervisorScript, readHookFilesScript } from '../../../src/clients/linux/hook-unit.ts';
+import { escapeDollarSignsForSystemd } from '../../../src/clients/linux/sandbox.ts';
+
+/** The simulated systemd passes on its arguments as they are. */
+const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
 
 export async function simulateShellScript(process: SimProcess): Promise<number> {
   const [, flag, script, , awaited = '', run = '', ha, noout] = process.argv;
@@ -39,6 +45,8 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
     return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === replacedMappedFilesScript) return printReplacedLibraries(process);
+  if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);
+  if (flag === '-c' && script === readHookFilesScript) return printHookFiles(process);
   if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);
   // The simulated journalctl finds its options among the script's arguments, and its output is always below the limit of
   // `tail`.

@@ -25,6 +25,7 @@ export function simulateSystemdRun(process: SimProcess): number | Promise<number
   const unit: SimUnit = {
     name,
     argv: [program, ...rest] as Argv,
+    environment: parseEnvironment(options),
     remainAfterExit: options.includes('--remain-after-exit'),
     collect: options.includes('--collect'),
     state: { active: 'active', sub: 'running' },
@@ -56,6 +57,11 @@ function getUnitJournal({ unitJournals }: SimProcess['node'], name: string): str
 
 function getOptionValue(options: readonly string[], name: string): string | undefined {
   return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
+}
+
+function parseEnvironment(options: readonly string[]): Readonly<Record<string, string>> {
+  const matches = options.map((option) => /^--setenv=(\w+)=(.*)$/.exec(option));
+  return Object.fromEntries(matches.flatMap((match) => (match === null ? [] : [[match[1] ?? '', match[2] ?? '']])));
 }
 
 function parseTimeSpanMs(span: string): number {

@@ -23,6 +23,7 @@ import { findNotificationReceiverProblems } from '../actions/loaded-receivers.ts
 import { CommandRefusedError } from '../errors.ts';
 import { applySchedule, findScheduleIssues } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
+import { findHookProgramProblems } from '../actions/hook-programs.ts';
 
 export function addConfigCommand(program: Command, session: CliSession): void {
   const config = program.command('config').description('check or show the configuration');
@@ -107,11 +108,13 @@ async function checkParsedConfig(session: CliSession, config: Config): Promise<C
 /** Checks that the files, servers and guests named in the configuration exist. */
 async function checkReferences(session: CliSession, config: Config): Promise<ConfigCheckResult> {
   const { environment, globals } = session;
-  const problems = await checkSecretsAndReceivers(session, config);
-  const { guests } = config;
-  const isTagged = [Object.keys(guests.by_tag), guests.patch_tags, guests.never_patch_tags].flat().length > 0;
-  if (listNodeAndGuestReferences(config).length === 0 && !isTagged) return { problems, notes: [] };
   const file = globals.configFile ?? defaultConfigFile;
+  const problems = [...(await checkSecretsAndReceivers(session, config)), ...(await findHookProgramProblems(config, file, environment))];
+  const { guests } = config;
+  const isTagged =
+    [Object.keys(guests.by_tag), guests.patch_tags, guests.never_patch_tags].flat().length > 0 ||
+    Object.values(config.hooks).some(({ tags }) => tags !== undefined);
+  if (listNodeAndGuestReferences(config).length === 0 && !isTagged) return { problems, notes: [] };
   const clusterNames = await readClusterNames(environment);
   if (clusterNames === undefined)
     return {

@@ -6,7 +6,14 @@ import type { Argv } from '../../ports/shell.ts';
 
 /** Returns a command that runs `argv` in its own unit and forwards its input, output and exit code. */
 export function wrapToRunOutsideSandbox(argv: Argv, timeoutS: number): Argv {
-  // Dollar signs are doubled, because systemd would otherwise expand `${NAME}` (`man systemd.service`, "Command lines").
-  const escaped = argv.map((word) => word.replaceAll('$', () => '$$'));
+  const escaped = argv.map(escapeDollarSignsForSystemd);
   return ['systemd-run', '--pipe', '--wait', '--quiet', '--collect', `--property=RuntimeMaxSec=${timeoutS}`, '--', ...escaped];
+}
+
+/**
+ * Doubles each dollar sign, because systemd would otherwise expand `${NAME}` (`man systemd.service`, "Command lines"). Percent signs need no
+ * escaping, because systemd does not expand specifiers in transient units.
+ */
+export function escapeDollarSignsForSystemd(word: string): string {
+  return word.replaceAll('$', () => '$$');
 }

@@ -43,7 +43,12 @@ export function guestOperationUnitName(vmid: number, run: string, attempt: numbe
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-${attempt}`;
 }
 
+/** @param number The position of the command among all hook commands of the run. */
+export function hookUnitName(run: string, number: number): string {
+  return `${unitNameBuilder('hook')(run)}-${number}`;
+}
+
 /** Matches the names of proxroll's transient units, with or without the `.service` or `.timer` suffix. */
 export const proxrollUnitPattern = new RegExp(
-  `^proxroll-((refresh|fetch|upgrade|repair|clean|settings|reboot|guard|exporter)-|guest-[0-9]+-)${runPattern}(\\.service|\\.timer)?$`,
+  `^proxroll-((refresh|fetch|upgrade|repair|clean|settings|reboot|guard|hook|exporter)-|guest-[0-9]+-)${runPattern}(\\.service|\\.timer)?$`,
 );

@@ -11,6 +11,7 @@ import {
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
 import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, StepStateBase } from './run-state.ts';
+import { countResumedPauses } from '../../model/run/hook.ts';
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
 
@@ -69,6 +70,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         pauses: [],
         waves: [],
         loans: [],
+        hooks: [],
         warnings: [],
         resumes: 0,
         acceptedKernelErrors: [],
@@ -145,6 +147,17 @@ function reduceEvent(
       if (event.rebootCalledOff === true) markRebootCalledOff(steps, event.loan, true);
       if ('vmid' in event.loan) state.returned.push({ loan: event.loan, atMs: at });
       return { loans: withoutChange(state.loans, event.loan) };
+    case 'hook.started': {
+      const { type, ...call } = event;
+      return {
+        hooks: [...state.hooks, { ...call, number: state.hooks.length + 1, startedAtMs: at, resumedPauses: countResumedPauses(state) }],
+      };
+    }
+    case 'hook.ended': {
+      const { type, number, ...completion } = event;
+      if (state.hooks[number - 1] === undefined) throw new Error(`the journal ends hook command ${number}, which never started`);
+      return { hooks: state.hooks.map((hook) => (hook.number === number ? { ...hook, end: { ...completion, atMs: at } } : hook)) };
+    }
     case 'guests.probed':
       return { baselines: [...state.baselines, { turn: event.turn, guests: event.guests }] };
     case 'guest.leaving': {

@@ -9,6 +9,7 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
+import type { HookExecution } from '../../model/run/hook.ts';
 
 /**
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
@@ -35,6 +36,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
+  /** The hook commands that have started, oldest first. */
+  readonly hooks: readonly HookExecution[];
   readonly nodesDone: readonly MachinePatchOutcome[];
   /** The results of the preflight checks at planning time. Until the run has a plan, these are the results from the start of the run. */
   readonly findings: readonly Finding[];

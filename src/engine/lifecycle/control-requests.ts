@@ -112,8 +112,9 @@ function parseUserName(line: string | undefined): string | undefined {
  */
 export class ProcessStoppedError extends Error {
   override readonly name = 'ProcessStoppedError';
-  constructor(readonly step: Step) {
-    super(`stopped while ${step.id} was in progress`);
+  /** @param step - This is omitted if the process was waiting for a hook. */
+  constructor(readonly step?: Step) {
+    super(`stopped while ${step?.id ?? 'a hook'} was in progress`);
   }
 }
 

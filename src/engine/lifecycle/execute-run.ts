@@ -15,7 +15,7 @@ import { HostRegistry } from '../host-registry.ts';
 import { getLocalShell, createRunContext, type RunContext, type RunEventListener } from '../run-context.ts';
 import { clearControlRequest, ProcessStoppedError, CancelRequestedError, readPauseOrCancelRequestUser } from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
-import { buildRunFinishedEvent, runAllStages } from './run-stages.ts';
+import { concludeRun, runAllStages } from './run-stages.ts';
 import { convertErrorToPause } from '../steps/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from './cluster-lock.ts';
@@ -24,6 +24,8 @@ import { revertAndAbandonRun, executeRevertSteps } from './revert-changes.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
+import { endAllDisruptions } from '../safety/disruptions.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunOutcome =
@@ -96,7 +98,7 @@ export async function executeRun(
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
-    await journal.record({ type: 'run.finished', ...(await buildRunFinishedEvent(context)) });
+    await journal.record({ type: 'run.finished', ...(await concludeRun(context)) });
     await removeResumeMarker(runtime.ports.store);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
@@ -136,7 +138,7 @@ function createLockLostPause(holder: string): PauseError {
 /** Records in the journal why the run stopped, and reverts the temporary changes that must not stay in place during a pause. */
 async function handleInterruption(error: unknown, context: RunContext, journal: Journal): Promise<RunOutcome> {
   const inFlight = [...context.state().steps.values()].find((step) => step.status === 'in-flight');
-  if (error instanceof ProcessStoppedError && (await isOwnNodeRebooting(error.step, context)))
+  if (error instanceof ProcessStoppedError && error.step !== undefined && (await isOwnNodeRebooting(error.step, context)))
     return { kind: 'leaving', state: journal.state };
   if (error instanceof CancelRequestedError) return finishCancellation(context);
   const pause = convertErrorToPause(error, context);
@@ -154,8 +156,19 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   if (pause.code !== 'asked' && (await context.readControlRequest()) === 'stop') return finishCancellation(context);
   await clearControlRequest(context.runtime.ports.store);
   await executeRevertSteps(context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted), context);
+  await endDisruptionsAtPause(context);
   await removeResumeMarker(context.runtime.ports.store);
   return { kind: 'paused', state: journal.state };
+}
+
+/** A process that is being stopped cannot wait for hooks. They stay in the journal until the run is resumed or cancelled. */
+async function endDisruptionsAtPause(context: RunContext): Promise<void> {
+  try {
+    await endAllDisruptions(context, 'paused');
+    await runHooksAfterRun('paused', context);
+  } catch (error) {
+    if (!(error instanceof ProcessStoppedError)) throw error;
+  }
 }
 
 /**

@@ -12,6 +12,8 @@ import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
+import { endAllDisruptions } from '../safety/disruptions.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -24,6 +26,8 @@ export async function revertAndAbandonRun(context: RunContext, refused?: string)
   const by = await readPauseOrCancelRequestUser(store);
   await sendControlRequest(store, 'cancel', by);
   await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
+  await endAllDisruptions(context, 'cancelled');
+  await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);
   await removeFinishedUnits(context);
   await context.record({
     type: 'run.abandoned',
@@ -81,7 +85,9 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       if (isResumable && error instanceof ProcessStoppedError) throw error;
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
-      const remaining = context.state().loans.filter((change) => ('node' in change ? change.node : change.home) === step.node);
+      const remaining = context
+        .state()
+        .loans.filter((change) => change.kind !== 'hook' && ('node' in change ? change.node : change.home) === step.node);
       const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'proxroll was asked to stop';
       await context.record({
         type: 'warned',

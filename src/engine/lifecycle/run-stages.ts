@@ -10,7 +10,13 @@ import {
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import { listSkippedUpdatesOfPlannedMachines, isSkippedAsUpToDate, type SkippedMachine, type Plan } from '../../model/plan/plan.ts';
+import {
+  listSkippedUpdatesOfPlannedMachines,
+  isEmptyPlan,
+  isSkippedAsUpToDate,
+  type SkippedMachine,
+  type Plan,
+} from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
@@ -22,6 +28,12 @@ import { revertTemporaryChanges } from './revert-changes.ts';
 import type { Runtime, MachinePatchStage } from '../runtime.ts';
 import { shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
+import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
+import { listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
+import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hooks/whole-run-hooks.ts';
+import { endAllDisruptions } from '../safety/disruptions.ts';
+import type { DisruptionOutcome } from '../../model/run/disruption.ts';
+import type { HealthProblem } from '../../model/run/health.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -37,6 +49,10 @@ export async function runAllStages(
   const { nodes, later } = context.runtime.stages;
   const isPlanned = context.state().plan !== undefined;
   const needsFreshLists = isPlanned && wasPaused && shouldReplanWithNewPackages(context.state());
+  // The run's hooks normally come first, so that they can wake machines for the plan. An approval also covers the hooks, so they have to
+  // wait until the plan is known to be the approved one.
+  const awaitsAdmission = !isPlanned && context.state().approved !== undefined;
+  if (!awaitsAdmission) await runHooksBeforeRun(context);
   const [ready, refreshed] = await Promise.allSettled([
     nodes.prepare(context, wasPaused),
     isPlanned && !needsFreshLists ? Promise.resolve() : refreshMachines(context.getClusterState(), context, needsFreshLists),
@@ -44,6 +60,7 @@ export async function runAllStages(
   if (ready.status === 'rejected') throw ready.reason;
   if (refreshed.status === 'rejected') throw refreshed.reason;
   if (!isPlanned) await planRun(ready.value);
+  if (awaitsAdmission) await runHooksBeforeRun(context);
   for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
   await nodes.execute(context, wasPaused);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
@@ -56,6 +73,7 @@ export async function runAllStages(
       ),
     context,
   );
+  await endAllDisruptions(context);
 }
 
 /** Returns true if the guest was stopped for its own update, and not for the reboot of its node. */
@@ -111,9 +129,12 @@ export async function buildFullPlan(
       ? []
       : await queryAllNonNodeStages(runtime, (stage) => stage.plan(runtime, cluster));
   const others = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
-  const machines = others.flatMap((other) => other.machines).filter(({ node }) => !over.has(node));
+  const machines = others
+    .flatMap((other) => other.machines)
+    .filter(({ node }) => !over.has(node))
+    .map((machine) => markMachineWithHooks(machine, plan, cluster, runtime.config));
   const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
-  return {
+  const full: Plan = {
     ...plan,
     ...(machines.length === 0 ? {} : { machines: markGuestsToPatchBeforeNodes(machines, plan) }),
     left: [...plan.left, ...empty, ...others.flatMap((other) => other.left)].map((left) => ({
@@ -121,6 +142,8 @@ export async function buildFullPlan(
       why: toSingleLine(left.why, maxReasonLength),
     })),
   };
+  const hooks = listPlannedHooks(full, cluster, runtime.config);
+  return hooks.length === 0 ? full : { ...full, hooks };
 }
 
 /** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */
@@ -162,9 +185,20 @@ function wasPatched({ packages, rebooted, stage, failed, hasOutdatedCeph, restar
   return packages > 0 || restartedCephDaemons > 0 || rebooted || (stage !== undefined && failed !== true);
 }
 
-export async function buildRunFinishedEvent(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
-  const { after, unhealthy } = await checkFinalHealth(context);
-  const cves = await readRunCveResults(context, unhealthy);
+function getRunOutcome(unhealthy: readonly HealthProblem[], context: RunContext): DisruptionOutcome {
+  const { plan, nodesDone, loans } = context.state();
+  const hasFailedHook = loans.some((change) => change.kind === 'hook' && change.call.subject.kind !== 'run');
+  if (hasFailedHook || nodesDone.some(({ givenUp }) => givenUp) || hasRunFailuresOrHealthProblems({ nodesDone, unhealthy }))
+    return 'failed';
+  return plan === undefined || isEmptyPlan(plan) ? 'nothing-to-do' : 'success';
+}
+
+/** Performs the final health check, reports the outcome to the run's hooks, and returns the event that ends the run. */
+export async function concludeRun(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
+  const { after, unhealthy: unhealthyMachines } = await checkFinalHealth(context);
+  const cves = await readRunCveResults(context, unhealthyMachines);
+  await runHooksAfterRun(getRunOutcome(unhealthyMachines, context), context);
+  const unhealthy = [...unhealthyMachines, ...listUnfinishedHooks(context)];
   const { loans, nodesDone, plan } = context.state();
   return {
     patched: nodesDone.filter(wasPatched).map((done) => done.node),

@@ -106,7 +106,7 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
 }
 
 function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): string | undefined {
-  if (planned.alone === true) return 'others need it';
+  if (planned.alone === true) return planned.hasHooks === true ? 'its hooks surround its whole update' : 'others need it';
   if (planned.mayRollBack === true) return 'an automatic rollback is only possible shortly after the snapshot';
   if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot')) return 'its snapshot could prevent its migration';
   if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is unavailable to clients from its upgrade until its restart';

@@ -17,6 +17,8 @@ import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
 import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
+import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
+import { endTurnDisruptions } from '../safety/disruptions.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -171,14 +173,33 @@ async function runTurn(
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachinePatchSteps(node, context.state()).upgrade, restarts, context);
-  if (isMachineFinishedOrSkipped(node, context) || (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))) return;
+  if (isMachineFinishedOrSkipped(node, context)) return;
+  // The guest is back in service until its node reboots, which may be hours away.
+  if (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))
+    return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
   await runSteps(rest, restarts, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = rest.some(isRestart);
   const left = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
-  await context.record({ type: 'node.done', node, stage: stage.name, packages: set?.changes.length ?? 0, rebooted, left });
+  const hookFailures = await endMachineDisruptions(node, 'success', context);
+  await context.record({
+    type: 'node.done',
+    node,
+    stage: stage.name,
+    packages: set?.changes.length ?? 0,
+    rebooted,
+    left: [...hookFailures, ...left],
+    ...(hookFailures.length === 0 ? {} : { failed: true }),
+  });
+}
+
+/** @returns One note for each hook that failed. */
+async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
+  const failures = await endTurnDisruptions(machine, outcome, context);
+  const next = 'the hook is tried once more at the end of the run; if it is still due then, see: proxroll loans';
+  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, next }));
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */
@@ -273,7 +294,7 @@ async function endFailedTurn(step: MachineStep, notes: readonly string[], contex
     .state()
     .loans.filter((change) => ['title' in change ? change.title : change.node, 'sake' in change ? change.sake : undefined].includes(node));
   await revertTemporaryChanges(changes, context);
-  const left = notes.filter((text) => text !== '');
+  const left = [...notes.filter((text) => text !== ''), ...(await endMachineDisruptions(node, 'failed', context))];
   await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
 }
 

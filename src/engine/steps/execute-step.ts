@@ -25,6 +25,7 @@ import { startSlowStepStartWarningTimer } from './slow-start.ts';
 import { getStepTimeoutAndRetryLimits, getStepHandler, type StepTimeoutAndRetryLimits } from './step-limits.ts';
 import { getPollIntervalMs, sleepUntilRemoteJobEnds } from './waiting.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { beginStepDisruptions } from '../safety/disruptions.ts';
 
 interface StepExecution {
   readonly step: Step;
@@ -56,6 +57,13 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
     untilMs += clock.elapsed() - beganMs;
   };
   const recheckOutsideDeadline = () => outsideDeadline(recheck);
+  const beginDisruptions = () =>
+    outsideDeadline(async () => {
+      const hasWaited = await beginStepDisruptions(step, context);
+      if (!hasWaited || state?.status === 'in-flight') return;
+      await honorControlRequest(execution);
+      await recheck?.();
+    });
   const done = (how: 'ran' | 'found-done', { detail, kernel, managed }: Extract<StepProbeResult, { yes: true }>) =>
     context.record({
       type: 'step.done',
@@ -70,7 +78,9 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
     memo = state.remembered;
     const result = await pollUntilAnswered(execution, memo, untilMs);
     if (result.yes) return done('found-done', result);
+    await beginDisruptions();
   } else {
+    await beginDisruptions();
     memo = await readMemoWithRetries(execution, () => untilMs, recheckOutsideDeadline);
     await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo });
   }

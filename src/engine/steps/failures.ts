@@ -33,7 +33,9 @@ function createStoppedPause(seen: string): PauseError {
   return new PauseError('asked', { what: 'the run was asked to stop', seen, next: 'continue with: proxroll resume' });
 }
 
-function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime }: RunContext): string {
+function describeInterruptedStep({ step }: ProcessStoppedError, { runtime }: RunContext): string {
+  if (step === undefined) return 'the run is at a hook; a command that has started will continue in the background';
+  const { id, kind } = step;
   if (getStepHandler(step, runtime.stages).traits.runsDetached === true)
     return `${id} is still running and will continue in the background`;
   // The message is conditional, because the reboot step may have been stopped during its checks, before it sent the reboot command.

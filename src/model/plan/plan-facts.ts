@@ -19,6 +19,7 @@ import {
   type RebootStep,
   listPlannedCephRestarts,
 } from './step.ts';
+import { describePlannedHook } from '../run/hook.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -38,12 +39,17 @@ interface PlanFact {
 
 type MachineFact = Omit<PlanFact, 'about'>;
 
-function listPlanFacts({ tracks, machines = [], left }: Plan): readonly PlanFact[] {
+function listPlanFacts({ tracks, machines = [], left, hooks = [] }: Plan): readonly PlanFact[] {
   const order = [...tracks, ...machines].map(({ node }) => node);
   return [
     { about: 'order', data: ['order', order], what: order.join(', ') },
     ...tracks.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
+    ...hooks.map((hook) => ({
+      about: `hook ${hook.name}`,
+      data: ['hook', hook.before, hook.after, hook.subjects],
+      what: describePlannedHook(hook),
+    })),
     // The reason for skipping a machine is not hashed, because an unreachable machine may fail with a different error each time.
     ...left.map(({ subject, why }) => ({ about: subject, data: ['skipped'], what: `not planned: ${why}`, exactly: 'not planned' })),
   ];

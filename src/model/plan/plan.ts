@@ -3,6 +3,7 @@ import type { PackageSet } from '../packages/package-set.ts';
 import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
 import { formatSkippedUpdates } from '../cves/security-selection.ts';
+import type { PlannedHook } from '../run/hook.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -14,6 +15,8 @@ export interface Plan {
   readonly left: readonly SkippedMachine[];
   /** A summary of the planned guest migrations. It is missing if no node is drained or the cluster has only one node. */
   readonly moves?: MigrationPlanSummary;
+  /** The hooks that the run will call. The list is missing if there are none. */
+  readonly hooks?: readonly PlannedHook[];
 }
 
 /** The plan for one node. Whether the node reboots is decided again after its upgrade. */
@@ -55,8 +58,9 @@ export interface MachinePlan {
    * allowed.
    */
   readonly lateRestart?: MachineStep;
-  /** True if other machines depend on this one, so no other machine is patched at the same time. */
+  /** True if no other machine is patched at the same time, because others depend on this one or because it has hooks. */
   readonly alone?: true;
+  readonly hasHooks?: true;
   /** Phrases that describe the changes for display, such as `a new certificate`. */
   readonly gets: readonly string[];
   readonly set?: PackageSet;

@@ -12,6 +12,7 @@ import type { PauseCode, PauseReason } from './pause.ts';
 import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 import type { MachineCveResult } from '../cves/run-results.ts';
+import type { HookCall, HookCompletion } from './hook.ts';
 
 export type RunEvent =
   | {
@@ -108,6 +109,10 @@ export type RunEvent =
    * patched, which is what causes the restart.
    */
   | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestHealthBaseline[] }
+  /** Written before a hook's command starts. */
+  | (HookCall & { readonly type: 'hook.started' })
+  /** `number` identifies the command by its position among the run's `hook.started` events, starting at 1. */
+  | (HookCompletion & { readonly type: 'hook.ended'; readonly number: number })
   /** Written before a guest is migrated, stopped or started. */
   | (GuestIdentity & {
       readonly type: 'guest.leaving';

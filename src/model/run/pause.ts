@@ -30,6 +30,7 @@ const traitsByPauseCode = {
   'upgrade.failed': {},
   'upgrade.deadline': {},
   'upgrade.incomplete': {},
+  'hook.failed': { gate: true },
   'guard.failed': {},
   'trial.failed': { gate: true },
   'certificate.failed': {},

@@ -5,6 +5,7 @@
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
+import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall } from './hook.ts';
 
 interface NodeChangeBase<K extends string> {
   readonly kind: K;
@@ -19,7 +20,13 @@ interface GuestChangeBase<K extends string> {
   readonly home: string;
 }
 
+/** A hook's "after" command has yet to succeed. `node` is the node that runs proxroll, and therefore the command. */
+export interface PendingAfterHook extends NodeChangeBase<'hook'> {
+  readonly call: HookCall;
+}
+
 export type TemporaryChange =
+  | PendingAfterHook
   | NodeChangeBase<'ha-maintenance' | 'proxlb'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
   | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
@@ -169,6 +176,11 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ text }) => text,
     byHand: ({ node, byHand }) => `on ${node}: ${byHand}`,
   },
+  hook: {
+    name: ({ call }) => `hook ${call.hook} for ${call.subject.title}`,
+    text: ({ call }) => `${formatHookTitle(call)} is due`,
+    byHand: ({ node, call }) => `on ${node}: ${formatHookCommandLine({ outcome: 'failed', ...call })}`,
+  },
   'ha-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
     text: ({ title, home }) => `${title} was moved away from ${home} by the HA manager`,
@@ -185,6 +197,7 @@ function getFormatters(change: TemporaryChange): ChangeFormatters<TemporaryChang
 /** Returns the id that identifies the change in the journal, the log and the report. */
 export function getTemporaryChangeId(change: TemporaryChange): string {
   if (change.kind === 'rebalance') return 'rebalance/cluster';
+  if (change.kind === 'hook') return `hook/${change.call.hook}/${getHookSubjectId(change.call.subject)}`;
   return 'vmid' in change ? `guest/${change.vmid}` : `${change.kind}/${change.node}`;
 }
 

@@ -32,6 +32,7 @@ import { formatGroupedByHeading } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { buildStepDurationStats, type StepDurationStats } from '../estimates/step-durations.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
+import { describePlannedHook } from '../../model/run/hook.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -62,6 +63,12 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       colourize('bold', stage),
       ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachinePlan), nameWidth, width),
     ]),
+    ...(plan.hooks === undefined
+      ? []
+      : [
+          colourize('bold', 'hooks'),
+          ...plan.hooks.flatMap((hook) => wrapWithIndent(`  ${padToWidth(`${hook.name} `, nameWidth)}`, describePlannedHook(hook), width)),
+        ]),
     ...(skipped.length === 0
       ? []
       : [

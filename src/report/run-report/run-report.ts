@@ -29,6 +29,7 @@ import {
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
 import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
+import type { HookExecution } from '../../model/run/hook.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -74,6 +75,8 @@ export interface RunReport {
   readonly findings: readonly Finding[];
   readonly warnings: RunState['warnings'];
   readonly loans: readonly TemporaryChangeRecord[];
+  /** The hook commands that were run, with their output. The list is missing if there were none. */
+  readonly hooks?: readonly HookExecution[];
   readonly shares: readonly RunActivityDuration[];
   readonly lost: readonly RunDelay[];
   /** The number of earlier runs that the estimates are based on. */
@@ -184,6 +187,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     findings: state.findings,
     warnings: state.warnings,
     loans: changes,
+    ...(state.hooks.length === 0 ? {} : { hooks: state.hooks }),
     shares: computeRunTimeBreakdown(state, spans),
     lost: findRunDelays(state, spans, guests, earlierRuns),
     learnedFrom: earlierRuns.length,

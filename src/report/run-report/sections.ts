@@ -13,6 +13,8 @@ import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
 import { formatCveIds, type MachineCveResult } from '../../model/cves/run-results.ts';
+import { judgeHookResult } from '../../gates/hooks.ts';
+import { describeHookResult, formatHookTitle } from '../../model/run/hook.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
@@ -99,6 +101,7 @@ export function buildReportSections(report: RunReport): readonly ReportSection[]
     buildRebootsSection(report),
     buildGuestsSection(report),
     buildFindingsSection(report),
+    ...(report.hooks === undefined ? [] : [buildHooksSection(report.hooks)]),
     buildChangesSection(report),
     buildTimeSection(report),
   ];
@@ -293,6 +296,22 @@ function buildFindingsSection({ findings, warnings }: RunReport): ReportSection 
     tables: omitIfEmpty({ caption: 'Findings and warnings', isProse: true, columns, rows }),
     empty: 'No findings.',
   };
+}
+
+/** Of a series of attempts in which a command was not ready, only the last is shown. */
+function buildHooksSection(hooks: NonNullable<RunReport['hooks']>): ReportSection {
+  const verdicts = hooks.map(({ end }) => (end === undefined ? undefined : judgeHookResult(end.result)));
+  const titles = hooks.map(formatHookTitle);
+  const rows = hooks.flatMap(({ startedAtMs, timeoutMs, end }, index): readonly (readonly ReportCell[])[] => {
+    const verdict = verdicts[index];
+    if (verdict === 'retry' && verdicts[index + 1] === 'retry' && titles[index + 1] === titles[index]) return [];
+    const text = end === undefined ? 'has not ended' : describeHookResult(end.result, timeoutMs);
+    const colour = verdict === 'proceed' ? 'good' : verdict === 'stop' ? 'bad' : 'warn';
+    const output = (end?.output ?? []).map((line) => ({ text: line, as: 'line' as const }));
+    return [[titles[index] ?? '', formatTimeOfDay(startedAtMs), [{ text, as: colour }], output]];
+  });
+  const columns: ReportTable['columns'] = [{ title: 'Hook' }, { title: 'Began' }, { title: 'Result' }, { title: 'Output', kind: 'long' }];
+  return { id: 'hooks', title: 'Hooks', tables: [{ caption: 'The result and last lines of each hook', isProse: true, columns, rows }] };
 }
 
 function buildChangesSection({ loans }: RunReport): ReportSection {

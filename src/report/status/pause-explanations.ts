@@ -81,6 +81,10 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
       'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot the node until the upgrade is complete.',
     fix: 'Run `apt-get -s dist-upgrade` and `dpkg --audit` on the node to see what is missing, then finish the upgrade manually.',
   },
+  'hook.failed': {
+    means: 'One of your hooks failed, timed out, was still not ready after `retry_minutes`, or has a program that proxroll does not trust.',
+    fix: '`proxroll report` shows the last lines of its output, and `proxroll config check` checks its program. Fix the cause or remove the hook from the configuration, then resume the run, which runs the hook again.',
+  },
   'guard.failed': {
     means:
       'The reboot alert could not be set up or removed. Before proxroll reboots the node that it runs on, it starts a timer on two other nodes, which alerts you if the rebooted node does not come back.',

@@ -24,6 +24,7 @@ import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts'
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
+import { beginGuestDisruption } from '../../../engine/safety/disruptions.ts';
 
 /** How long a guest gets to shut down, unless its own configuration sets a longer timeout. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
@@ -36,12 +37,22 @@ export const shutdownGracePeriodMs = 10 * 60_000;
 /** Journals the operation and starts its systemd unit. It does not wait for the operation to finish. */
 export async function startGuestOperation(guest: GuestFacts, how: GuestOperation, to: string, context: RunContext): Promise<void> {
   const { vmid, kind, node: from } = guest;
+  if (how === 'shutdown' || how === 'halt' || how === 'restart-migration')
+    await beginGuestDisruption(guest, findNodeInTurn(context) ?? from, context);
   const memory = guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {};
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
   const move = context.state().guests.at(-1);
   if (move === undefined) throw new Error('the journaled guest operation is missing from the run state');
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationSystemdUnit(move, context), buildOperationArgv(guest, how, to));
+}
+
+/** Returns the node whose step is moving guests right now. A step that was interrupted by a pause may also still count as in flight. */
+function findNodeInTurn(context: RunContext): string | undefined {
+  const inFlight = [...context.state().steps.values()].filter(
+    ({ status, step }) => status === 'in-flight' && /^(drain|stop-guests|return)$/.test(step.kind),
+  );
+  return inFlight.at(-1)?.step.node;
 }
 
 export function getActiveGuestMoves(context: RunContext): readonly GuestMove[] {

@@ -24,6 +24,7 @@ import {
   planAptRefreshSteps,
   runParallelStepGroup,
 } from './waves.ts';
+import { endTurnDisruptions, getTurnOutcome } from '../../../engine/safety/disruptions.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -70,6 +71,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
     } catch (error) {
       if (!(await tryAbandonNode(error, nodePlan.node, context))) throw error;
     }
+    await endNodeDisruptions(nodePlan.node, context);
   }
   await waitForNodesOnline(context);
   await revertRemainingChanges(context);
@@ -80,6 +82,12 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   // balancers once more, and the completed steps would not start them.
   if (balancersOn().length > 0) await runParallelStepGroup('balancer-on', balancersOn, context, true);
   await restartOutdatedCephDaemons(context);
+}
+
+/** @throws PauseError if a hook reports that the node or one of its guests has not recovered. */
+async function endNodeDisruptions(node: string, context: RunContext): Promise<void> {
+  const [failure] = await endTurnDisruptions(node, getTurnOutcome(node, context), context);
+  if (failure !== undefined) throw failure;
 }
 
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
@@ -98,6 +106,7 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
   if (steps.length === 0) return;
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
   for (const step of steps) await executeStep(step, context);
+  for (const node of new Set(steps.map((step) => step.node))) await endNodeDisruptions(node, context);
 }
 
 /**

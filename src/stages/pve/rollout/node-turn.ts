@@ -32,7 +32,7 @@ import {
 } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade } from './drain-again.ts';
-import { listRestartedGuests } from './restarted-guests.ts';
+import { listRestartedGuests } from '../../../gates/disrupted-machines.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';

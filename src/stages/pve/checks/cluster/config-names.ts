@@ -9,6 +9,7 @@ import { needsEvacuation } from '../../../../model/guests/guest.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { PreflightCheck, PreflightScope, FindingWithoutCheckName, PreflightCheckFindings } from '../check-context.ts';
+import { listHookReferences } from '../../../../config/references.ts';
 
 export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, config, scope }) => {
   const nodes = cluster.nodes.map((node) => node.name);
@@ -38,7 +39,14 @@ export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, co
   const requested = only
     .filter((name) => !nodes.includes(name))
     .map((name) => describeUnknownName('--node', '--node', `node ${name}`, `the nodes are ${formatList(nodes)}`));
-  return [excluded, overrides, requested, checkConfiguredVmids(cluster.guests, config, scope), checkMemoryReserve(cluster, config)].flat();
+  return [
+    excluded,
+    overrides,
+    requested,
+    checkConfiguredVmids(cluster.guests, config, scope),
+    scope.when === 'start' ? checkHookSelections(cluster, config) : [],
+    checkMemoryReserve(cluster, config),
+  ].flat();
 };
 
 /** Reports guest policies whose VMID does not exist in the cluster, because the VMID may be mistyped. */
@@ -58,6 +66,19 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
       // is only a warning.
       ...(scope.when === 'before-node' ? { severity: 'warning' as const } : {}),
     }));
+}
+
+/** A mistyped name would let the intended node or guest be disrupted without its hook. */
+function checkHookSelections({ nodes, guests }: ClusterState, config: Config): readonly FindingWithoutCheckName[] {
+  const names = nodes.map(({ name }) => name);
+  return listHookReferences(config).flatMap(({ path, to }) => {
+    const describe = (missing: string, seen: string) =>
+      describeUnknownName(path.join('.'), formatConfigKeyWithLocation(config, path), missing, seen);
+    if (typeof to === 'string') return names.includes(to) ? [] : [describe(`node ${to}`, `the nodes are ${formatList(names)}`)];
+    return !guests.known || guests.value.some(({ vmid }) => vmid === to)
+      ? []
+      : [describe(`guest ${to}`, 'no VM or container has this VMID')];
+  });
 }
 
 /** This is the default of `limits.memory_reserve_percent`. */

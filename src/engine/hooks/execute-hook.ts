@@ -1,0 +1,124 @@
+/** Executes one command of a hook on the local node, and journals its start and its result. */
+import { CommandFailedError, runCommandOrThrow } from '../../clients/core/command.ts';
+import { runQuery } from '../../clients/core/query.ts';
+import { hookCompletionQuery, hookUnitGraceMs, removeHookFilesCommand, startHookUnitCommand } from '../../clients/linux/hook-unit.ts';
+import { unitStateQuery } from '../../clients/linux/systemd.ts';
+import { hookUnitName } from '../../clients/linux/unit-names.ts';
+import {
+  buildHookEnvironment,
+  countResumedPauses,
+  formatHookTitle,
+  getHookSubjectId,
+  type HookCall,
+  type HookCompletion,
+  type HookExecution,
+} from '../../model/run/hook.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { formatList } from '../../model/text/format.ts';
+import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import { getLocalShell, type RunContext } from '../run-context.ts';
+import { isTransientError } from '../steps/transient-errors.ts';
+import { getPollIntervalMs } from '../steps/waiting.ts';
+
+const pollMs = 500;
+const localCommandTimeoutMs = 2 * 60_000;
+const localRetryDelayMs = 2000;
+
+/** Returns the latest execution of either of a hook's commands for one subject. */
+export function findLastHookExecution(
+  { hook, subject }: Pick<HookCall, 'hook' | 'subject'>,
+  context: RunContext,
+): HookExecution | undefined {
+  return context
+    .state()
+    .hooks.filter((other) => other.hook === hook && getHookSubjectId(other.subject) === getHookSubjectId(subject))
+    .at(-1);
+}
+
+/**
+ * Runs the command once and waits for it to end. A command of the same hook that an earlier process left running is awaited first, so that
+ * the two never overlap. If that was the same call, its result is used instead of repeating it.
+ *
+ * @throws PauseError if systemd does not respond.
+ * @throws ProcessStoppedError if this process is stopped. The command keeps running.
+ */
+export async function executeHookCommand(call: HookCall, context: RunContext): Promise<HookCompletion> {
+  const earlier = findLastHookExecution(call, context);
+  if (earlier !== undefined && earlier.end === undefined) {
+    const completion = await waitForHookExecution(earlier, context);
+    const isSameCall =
+      earlier.phase === call.phase && earlier.outcome === call.outcome && earlier.resumedPauses === countResumedPauses(context.state());
+    if (isSameCall && completion.result.kind !== 'interrupted') return completion;
+  }
+  if (context.stop.aborted) throw new ProcessStoppedError();
+  await context.record({ type: 'hook.started', ...call });
+  const execution = findLastHookExecution(call, context);
+  if (execution === undefined) throw new Error('the journaled hook is missing from the run state');
+  await retryLocalCommand(call, context, () => startUnit(execution, context));
+  return waitForHookExecution(execution, context);
+}
+
+async function startUnit(execution: HookExecution, context: RunContext): Promise<void> {
+  const { run } = context.state();
+  const hostShell = getLocalShell(context);
+  const unit = hookUnitName(run, execution.number);
+  const command = startHookUnitCommand({ ...execution, unit, environment: { ...buildHookEnvironment(execution), PROXROLL_RUN: run } });
+  const result = await hostShell.shell.run(hostShell.host, command);
+  // The unit already exists if the answer to an earlier request was lost.
+  if (result.exitCode !== 0 && (await runQuery(hostShell, unitStateQuery(unit))).kind === 'absent')
+    throw new CommandFailedError(hostShell.host.name, ['systemd-run', `--unit=${unit}`], result);
+}
+
+async function waitForHookExecution(execution: HookExecution, context: RunContext): Promise<HookCompletion> {
+  const { clock } = context.runtime.ports;
+  const hostShell = getLocalShell(context);
+  const unit = hookUnitName(context.state().run, execution.number);
+  const beganMs = clock.elapsed();
+  while ((await retryLocalCommand(execution, context, () => runQuery(hostShell, unitStateQuery(unit)))).kind === 'working') {
+    if (context.stop.aborted) throw new ProcessStoppedError();
+    const waitedMs = clock.elapsed() - beganMs;
+    if (waitedMs > execution.timeoutMs + 2 * hookUnitGraceMs)
+      throw new PauseError('hook.failed', {
+        what: `${formatHookTitle(execution)} has timed out, and systemd cannot stop it`,
+        seen: `${unit} is still running`,
+        next: (retry) => `on ${context.hosts.own}: systemctl status ${unit}; once it has ended: ${retry}`,
+      });
+    await clock.sleep(getPollIntervalMs(waitedMs, pollMs), context.stop);
+  }
+  const completion = await retryLocalCommand(execution, context, () => runQuery(hostShell, hookCompletionQuery(unit)));
+  await context.record({ type: 'hook.ended', number: execution.number, ...completion });
+  if (completion.leftovers.length > 0)
+    await context.record({
+      type: 'warned',
+      subject: execution.subject.title,
+      what: `${formatHookTitle(execution)} left processes behind, which were stopped: ${formatList(completion.leftovers)}`,
+      next: 'make the hook wait for them, or start them with systemd-run',
+    });
+  await retryLocalCommand(execution, context, () => runCommandOrThrow(hostShell, removeHookFilesCommand(unit)));
+  return completion;
+}
+
+/**
+ * Retries something that a hook needs from the local node while it fails with transient errors.
+ *
+ * @throws PauseError or ProcessStoppedError.
+ */
+export async function retryLocalCommand<T>(call: HookCall, context: RunContext, attempt: () => Promise<T>): Promise<T> {
+  const { clock } = context.runtime.ports;
+  const untilMs = clock.elapsed() + localCommandTimeoutMs;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isTransientError(error)) throw error;
+      if (context.stop.aborted) throw new ProcessStoppedError();
+      if (clock.elapsed() >= untilMs)
+        throw new PauseError('hook.failed', {
+          what: `${formatHookTitle(call)} could not be run`,
+          seen: error.message,
+          next: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
+        });
+      await clock.sleep(localRetryDelayMs, context.stop);
+    }
+  }
+}

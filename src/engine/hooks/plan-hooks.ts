@@ -1,0 +1,35 @@
+/** Works out which hooks a plan will run. */
+import type { Config } from '../../config/schema.ts';
+import { listMachinesDisruptedByStep } from '../../gates/disrupted-machines.ts';
+import { doesHookApply } from '../../gates/hooks.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { MachinePlan, NodePlan, Plan } from '../../model/plan/plan.ts';
+import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/run/hook.ts';
+import { compareNamesNaturally } from '../../model/text/compare-names.ts';
+import type { PlannedMachine } from '../runtime.ts';
+
+/** Lists the hooks that apply to anything in the plan. Subjects are sorted, because the cluster reports its guests in no fixed order. */
+export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Config): readonly PlannedHook[] {
+  const hooks = Object.entries(config.hooks);
+  if (hooks.length === 0) return [];
+  const turns = [...plan.tracks, ...(plan.machines ?? [])];
+  const all = [wholeRunSubject, ...turns.flatMap((turn) => listSubjects(turn, plan, cluster, config))];
+  return hooks.flatMap(([name, settings]) => {
+    const { before, after } = settings;
+    const titles = new Set(all.filter((subject) => doesHookApply(settings, subject)).map(({ title }) => title));
+    return titles.size === 0 ? [] : [{ name, ...omitUndefined({ before, after }), subjects: [...titles].sort(compareNamesNaturally) }];
+  });
+}
+
+/** A machine with hooks is patched alone, because a hook often takes its machine out of a group that can only spare one member. */
+export function markMachineWithHooks(machine: PlannedMachine, plan: Plan, cluster: ClusterState, config: Config): PlannedMachine {
+  const hooks = Object.values(config.hooks);
+  if (hooks.length === 0) return machine;
+  const hasHooks = listSubjects(machine, plan, cluster, config).some((subject) => hooks.some((hook) => doesHookApply(hook, subject)));
+  return hasHooks ? { ...machine, alone: true, hasHooks } : machine;
+}
+
+function listSubjects({ steps }: NodePlan | MachinePlan, plan: Plan, cluster: ClusterState, config: Config): readonly HookSubject[] {
+  return steps.flatMap((step) => listMachinesDisruptedByStep(step, cluster, plan, config));
+}

@@ -1,0 +1,208 @@
+/**
+ * Runs the hooks that surround a subject, and enforces their verdicts. An "after" command is journaled as a temporary change before the
+ * "before" command starts, and stays in the journal until it has succeeded.
+ */
+import { runQuery } from '../../clients/core/query.ts';
+import { resolvedPathQuery } from '../../clients/linux/namei.ts';
+import type { HookConfig } from '../../config/sections/hooks.ts';
+import { doesHookApply, findHookProgramProblem, hasHookConsented, judgeHookResult } from '../../gates/hooks.ts';
+import type { DisruptionOutcome } from '../../model/run/disruption.ts';
+import {
+  countResumedPauses,
+  describeHookResult,
+  formatHookTitle,
+  summarizeHookOutput,
+  type HookCall,
+  type HookCompletion,
+  type HookPhase,
+  type HookSubject,
+} from '../../model/run/hook.ts';
+import { PauseError, toPauseReason } from '../../model/run/pause.ts';
+import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { CancelRequestedError, createUserRequestedPauseError, ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import { getLocalShell, type RunContext } from '../run-context.ts';
+import { minutesToMs } from '../steps/step-limits.ts';
+import { executeHookCommand, findLastHookExecution, retryLocalCommand } from './execute-hook.ts';
+
+const minRetryDelayMs = 15_000;
+const maxRetryDelayMs = 120_000;
+const controlPollMs = 5000;
+
+/**
+ * Runs the "before" commands that have not yet allowed the disruption of this subject, in the order of the configuration.
+ *
+ * @returns True if a command was run, which may have taken a long time.
+ * @throws PauseError if a command fails or cannot be trusted.
+ * @throws ProcessStoppedError or CancelRequestedError.
+ */
+export async function runBeforeHooks(subject: HookSubject, context: RunContext): Promise<boolean> {
+  // A hook without a "before" command is journaled first, so that it also learns about the failure of another hook.
+  const hooks = Object.entries(context.runtime.config.hooks)
+    .filter(([, settings]) => doesHookApply(settings, subject))
+    .sort(([, one], [, other]) => Number(one.before !== undefined) - Number(other.before !== undefined));
+  let hasRun = false;
+  for (const [hook, settings] of hooks) {
+    const [before, after] = [buildCall(hook, 'before', subject, settings), buildCall(hook, 'after', subject, settings)];
+    const last = findLastHookExecution({ hook, subject }, context);
+    const isDue = before !== undefined && !hasHookConsented(last, subject.turn, countResumedPauses(context.state()));
+    if (isDue) await assertProgramTrusted(before, context);
+    if (after !== undefined && !isJournaled(after, context)) {
+      await assertProgramTrusted(after, context);
+      await context.record({ type: 'loan.taken', loan: toTemporaryChange(after, context) });
+    }
+    if (!isDue) continue;
+    await runUntilVerdict(before, minutesToMs(settings.retry_minutes), context);
+    hasRun = true;
+  }
+  return hasRun;
+}
+
+/**
+ * Runs the "after" commands that are due for the selected subjects, newest first. A failure does not keep the other commands from running.
+ *
+ * @param getOutcome - Returns the outcome to report for a subject, or `undefined` to skip the subject.
+ * @returns One error for each command that failed. Those commands stay in the journal.
+ * @throws ProcessStoppedError, CancelRequestedError, or a PauseError if a user asks for a pause.
+ */
+export async function runAfterHooks(
+  getOutcome: (subject: HookSubject) => DisruptionOutcome | undefined,
+  context: RunContext,
+): Promise<readonly PauseError[]> {
+  const failures: PauseError[] = [];
+  for (const call of listDueAfterCalls(context).reverse()) {
+    const outcome = getOutcome(call.subject);
+    if (outcome === undefined || (outcome === 'paused' && !isDueAtPause(call, context))) continue;
+    try {
+      await runAfterHook({ ...call, outcome }, context);
+    } catch (error) {
+      if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
+      failures.push(error);
+    }
+  }
+  return failures;
+}
+
+/** Journals failed hooks as warnings, for callers that continue in spite of them. */
+export async function warnAboutFailedHooks(failures: readonly PauseError[], context: RunContext): Promise<void> {
+  for (const { reason } of failures)
+    await context.record({
+      type: 'warned',
+      subject: context.hosts.own,
+      what: `${reason.what} (${reason.seen})`,
+      next: 'to see the command that is still due, run: proxroll loans',
+    });
+}
+
+async function runAfterHook(journaled: HookCall, context: RunContext): Promise<void> {
+  const { hook, subject, outcome } = journaled;
+  const { hooks } = context.runtime.config;
+  // The current settings take precedence, because the administrator may have corrected the command while the run was paused.
+  const settings = Object.hasOwn(hooks, hook) && hooks[hook]?.after !== undefined ? hooks[hook] : undefined;
+  const call = { ...journaled, ...(settings === undefined ? {} : buildCall(hook, 'after', subject, settings)) };
+  const loan = toTemporaryChange(call, context);
+  if (!isJournaled(call, context)) await context.record({ type: 'loan.taken', loan });
+  try {
+    await assertProgramTrusted(call, context);
+    // A pause is not held up by retries, because the command runs again when the run continues.
+    await runUntilVerdict(call, outcome === 'paused' ? 0 : minutesToMs(settings?.retry_minutes ?? 0), context);
+  } catch (error) {
+    // Removing a hook from the configuration is how the administrator gets past an "after" command that will never succeed.
+    if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
+    const { what, seen } = toPauseReason(error.draft, '');
+    await context.record({ type: 'warned', subject: subject.title, what: `${what} (${seen})`, next: 'undo what the hook did by hand' });
+    return context.record({ type: 'loan.returned', loan, detail: 'given up, because the hook is no longer configured' });
+  }
+  await context.record({ type: 'loan.returned', loan });
+}
+
+/** Lists the journaled "after" commands, and those that have so far only been told about a pause and are still owed the final outcome. */
+function listDueAfterCalls(context: RunContext): HookCall[] {
+  const { loans, hooks } = context.state();
+  const journaled = loans.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
+  const toldAboutPause = hooks
+    .filter((execution) => execution.outcome === 'paused' && findLastHookExecution(execution, context) === execution)
+    .filter((execution) => Object.hasOwn(context.runtime.config.hooks, execution.hook) && findJournaled(execution, context) === undefined)
+    .map(({ hook, phase, subject, command, timeoutMs }) => ({ hook, phase, subject, command, timeoutMs }));
+  return [...toldAboutPause.reverse(), ...journaled];
+}
+
+/** A command that has been given its final outcome and failed is not repeated at a pause, which it may have caused itself. */
+function isDueAtPause(call: HookCall, context: RunContext): boolean {
+  return findJournaled(call, context) !== undefined && (findLastHookExecution(call, context)?.outcome ?? 'paused') === 'paused';
+}
+
+function buildCall(hook: string, phase: HookPhase, subject: HookSubject, settings: HookConfig): HookCall | undefined {
+  const command = settings[phase];
+  return command === undefined ? undefined : { hook, phase, subject, command, timeoutMs: minutesToMs(settings.timeout_minutes) };
+}
+
+function toTemporaryChange(call: HookCall, context: RunContext): PendingAfterHook {
+  return { kind: 'hook', node: context.hosts.own, call };
+}
+
+function findJournaled(call: HookCall, context: RunContext): HookCall | undefined {
+  const id = getTemporaryChangeId(toTemporaryChange(call, context));
+  const change = context.state().loans.find((other) => getTemporaryChangeId(other) === id);
+  return change?.kind === 'hook' ? change.call : undefined;
+}
+
+function isJournaled(call: HookCall, context: RunContext): boolean {
+  return findJournaled(call, context)?.subject.turn === call.subject.turn;
+}
+
+/** @throws PauseError if the program is missing, or if someone other than root could have changed it. */
+async function assertProgramTrusted(call: HookCall, context: RunContext): Promise<void> {
+  const [program = ''] = call.command;
+  const path = await retryLocalCommand(call, context, () => runQuery(getLocalShell(context), resolvedPathQuery(program)));
+  const problem = findHookProgramProblem(program, path);
+  if (problem !== undefined)
+    throw new PauseError('hook.failed', {
+      what: `${formatHookTitle(call)} cannot be run`,
+      seen: problem.what,
+      next: (retry) => `on ${context.hosts.own}: ${problem.fix}; then: ${retry}`,
+    });
+}
+
+/** Runs a command, and repeats it for up to `retryMs` while it asks for that. */
+async function runUntilVerdict(call: HookCall, retryMs: number, context: RunContext): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const beganMs = clock.elapsed();
+  for (;;) {
+    const completion = await executeHookCommand(call, context);
+    const verdict = judgeHookResult(completion.result);
+    if (verdict === 'proceed') return;
+    const waitedMs = clock.elapsed() - beganMs;
+    if (verdict === 'stop' || waitedMs >= retryMs) throw createHookPause(call, completion, retryMs);
+    await sleepUnlessInterrupted(
+      call,
+      Math.min(Math.max(minRetryDelayMs, Math.round(waitedMs / 4)), maxRetryDelayMs, retryMs - waitedMs),
+      context,
+    );
+    await assertProgramTrusted(call, context);
+  }
+}
+
+async function sleepUnlessInterrupted(call: HookCall, ms: number, context: RunContext): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const untilMs = clock.elapsed() + ms;
+  while (clock.elapsed() < untilMs) {
+    const request = await context.readControlRequest();
+    if (request === 'stop') throw new CancelRequestedError(`the run was cancelled while waiting for ${formatHookTitle(call)}`);
+    if (request === 'pause') throw createUserRequestedPauseError(`it was waiting for ${formatHookTitle(call)}`);
+    if (context.stop.aborted) throw new ProcessStoppedError();
+    await clock.sleep(Math.min(controlPollMs, untilMs - clock.elapsed()), context.stop);
+  }
+}
+
+function createHookPause(call: HookCall, completion: HookCompletion, retryMs: number): PauseError {
+  const { result } = completion;
+  const hasRetried = judgeHookResult(result) === 'retry' && retryMs > 0;
+  const limit = hasRetried ? 'retry_minutes' : result.kind === 'timed-out' ? 'timeout_minutes' : undefined;
+  const raise = limit === undefined ? '' : `, raise its ${limit}`;
+  return new PauseError('hook.failed', {
+    what: `${formatHookTitle(call)} ${hasRetried ? `was still not ready after ${formatDuration(retryMs)}` : describeHookResult(result, call.timeoutMs)}`,
+    seen: summarizeHookOutput(completion) || 'it printed nothing',
+    next: (retry) => `fix the cause${raise} or remove the hook from the configuration; then: ${retry}`,
+  });
+}

@@ -1,0 +1,117 @@
+/** Decides whose service a step may interrupt. A live migration interrupts nothing. */
+import { findMachineConfigByVmid } from '../config/machine-settings.ts';
+import type { Config } from '../config/schema.ts';
+import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../model/guests/evacuation-method.ts';
+import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import type { Plan } from '../model/plan/plan.ts';
+import {
+  getStepKindWithoutStage,
+  isMachineStep,
+  type MachineStep,
+  type NodeStep,
+  type NodeStepKind,
+  type Step,
+} from '../model/plan/step.ts';
+import { valueOrDefault } from '../model/query-result.ts';
+import type { DisruptedMachine } from '../model/run/disruption.ts';
+import { listGuestsToStopForStorageOutage } from './storage-outage.ts';
+
+/** These steps are only planned once it is certain that the node will reboot. */
+const rebootStepKinds: readonly NodeStepKind[] = ['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot'];
+const disruptingNodeStepKinds: readonly NodeStepKind[] = ['maintenance-on', 'drain', 'upgrade', ...rebootStepKinds];
+
+/** These steps refresh package lists or restore a machine. Any other step counts as disruptive, including kinds that are added later. */
+const harmlessMachineStepPattern = /^((.+-)?refresh|open|start|start-guests|prove|drop-snapshot)$/;
+
+/** Lists the step's own machine first, followed by the guests that the step stops or restarts. */
+export function listMachinesDisruptedByStep(
+  step: Step,
+  cluster: ClusterState,
+  plan: Plan | undefined,
+  config: Config,
+): readonly DisruptedMachine[] {
+  if (isMachineStep(step)) return listMachineAndDependants(step, cluster, config);
+  const { node } = step;
+  const guests = listGuestsInterruptedByNodeStep(step, cluster, plan, config).map((guest) => toDisruptedGuest(guest, node, config));
+  return disruptingNodeStepKinds.includes(step.kind) ? [{ kind: 'node', title: node, name: node, turn: node }, ...guests] : guests;
+}
+
+/** Returns whether the result of `listMachinesDisruptedByStep` depends on where the guests are. */
+export function mayInterruptNodeGuests(step: Step): boolean {
+  return !isMachineStep(step) && ['maintenance-on', 'drain', 'maintenance-off', ...rebootStepKinds].includes(step.kind);
+}
+
+/** @param turn - The title of the machine whose update interrupts the guest. */
+export function toDisruptedGuest(guest: GuestFacts, turn: string, config: Pick<Config, 'machines'>): DisruptedMachine {
+  const { vmid, kind, node, name, tags } = guest;
+  const configKey = findMachineConfigByVmid(config, vmid)?.[0];
+  return { kind: 'guest', title: formatGuestTitle(guest), name, turn, guest: { vmid, kind, node, tags }, ...omitUndefined({ configKey }) };
+}
+
+/**
+ * Lists the guests that are restarted when this node is patched. This includes guests on other nodes that are moved to make room for this
+ * node's guests, or whose disks this node serves.
+ */
+export function listRestartedGuests(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
+  return [...listEvacuatedWithRestart(node, cluster, plan, config), ...listStorageClients(node, cluster, config)];
+}
+
+function listEvacuatedWithRestart(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
+  const moved = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));
+  return valueOrDefault(cluster.guests, [])
+    .filter((guest) => needsEvacuation(guest) && (guest.node === node || moved.has(guest.vmid)))
+    .filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind));
+}
+
+function listStorageClients(node: string, cluster: ClusterState, config: Config): readonly GuestFacts[] {
+  return listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
+}
+
+/** Each guest is listed as late as possible, because a node may turn out to need no reboot, and an upgrade can take a long time. */
+function listGuestsInterruptedByNodeStep(
+  step: NodeStep,
+  cluster: ClusterState,
+  plan: Plan | undefined,
+  config: Config,
+): readonly GuestFacts[] {
+  const { node, kind } = step;
+  const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
+  if (rebootStepKinds.includes(kind)) return listRestartedGuests(node, cluster, undefined, config);
+  // The HA manager restarts containers as soon as maintenance mode begins, and again when it moves them back.
+  if (kind === 'maintenance-on')
+    return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
+  if (kind === 'maintenance-off') {
+    const evacuated = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests.map(({ vmid }) => vmid));
+    return valueOrDefault(cluster.guests, []).filter(
+      (guest) =>
+        evacuated.has(guest.vmid) &&
+        guest.node !== node &&
+        guest.kind === 'lxc' &&
+        needsEvacuation(guest) &&
+        getMethod(guest) === 'ha-manager',
+    );
+  }
+  if (kind !== 'drain') return [];
+  const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
+  return step.sparesStopped === true
+    ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
+    : [...leaving, ...listStorageClients(node, cluster, config)];
+}
+
+function listMachineAndDependants(step: MachineStep, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {
+  const { node: title, guest, device, dependants = [] } = step;
+  // Renewing a certificate or installing an exporter leaves the machine's services running.
+  if (step.certificate !== undefined || step.exporter !== undefined) return [];
+  if (harmlessMachineStepPattern.test(getStepKindWithoutStage(step.kind))) return [];
+  const findGuests = (vmid: number) =>
+    valueOrDefault(cluster.guests, [])
+      .filter((facts) => facts.vmid === vmid)
+      .map((facts) => toDisruptedGuest(facts, title, config));
+  const own: readonly DisruptedMachine[] =
+    guest === undefined
+      ? [{ kind: 'machine', title, name: title, turn: title, configKey: device?.controller ?? title }]
+      : findGuests(guest.vmid);
+  return [...own, ...dependants.flatMap(({ vmid }) => findGuests(vmid))];
+}

@@ -1,0 +1,71 @@
+/** Decides which hooks apply to a machine, whether a hook's program can be trusted, and what the result of a command means for the run. */
+import type { HookConfig } from '../config/sections/hooks.ts';
+import { hookRetryExitCode, type HookExecution, type HookResult, type HookSubject } from '../model/run/hook.ts';
+import type { ResolvedPath } from '../model/resolved-path.ts';
+import { posixQuote } from '../model/text/posix-quote.ts';
+
+/** A guest is selected if `only` lists its VMID or it has one of the `tags`. A hook with neither setting applies to its whole scope. */
+export function doesHookApply({ for: scope, only, tags }: Pick<HookConfig, 'for' | 'only' | 'tags'>, subject: HookSubject): boolean {
+  if (subject.kind === 'run') return scope === 'run';
+  const idByScope = {
+    run: undefined,
+    nodes: subject.kind === 'node' ? subject.name : undefined,
+    guests: subject.guest?.vmid,
+    machines: subject.configKey,
+  };
+  const id = idByScope[scope];
+  if (id === undefined) return false;
+  if (only === undefined && tags === undefined) return true;
+  return only?.includes(id) === true || subject.guest?.tags.some((tag) => tags?.includes(tag)) === true;
+}
+
+export type HookVerdict = 'proceed' | 'retry' | 'stop';
+
+export function judgeHookResult(result: HookResult): HookVerdict {
+  if (result.kind !== 'exited') return 'stop';
+  if (result.exitCode === 0) return 'proceed';
+  return result.exitCode === hookRetryExitCode ? 'retry' : 'stop';
+}
+
+/**
+ * Returns whether a hook's "before" command has already allowed this disruption. Its consent ends with a pause, during which anything may
+ * have changed, and with the start of the "after" command.
+ *
+ * @param last - The latest execution of either of the hook's commands for this subject.
+ */
+export function hasHookConsented(last: HookExecution | undefined, turn: string, resumedPauses: number): boolean {
+  if (last?.end === undefined) return false;
+  return (
+    last.phase === 'before' &&
+    last.subject.turn === turn &&
+    last.resumedPauses === resumedPauses &&
+    judgeHookResult(last.end.result) === 'proceed'
+  );
+}
+
+export interface HookProgramProblem {
+  readonly what: string;
+  readonly fix: string;
+}
+
+/** A hook runs as root, so only root may be able to change its program or any folder on the way to it. */
+export function findHookProgramProblem(program: string, { components, error }: ResolvedPath): HookProgramProblem | undefined {
+  const file = components.at(-1);
+  if (error !== undefined || file === undefined)
+    return { what: `${program} cannot be found (${error ?? 'no such path'})`, fix: 'create it, or correct the path in the configuration' };
+  if (!file.mode.startsWith('-')) return { what: `${program} is not a regular file`, fix: 'correct the path in the configuration' };
+  // The mode of a symbolic link has no meaning. Who can replace the link depends on its folder.
+  for (const { path, mode, owner } of components.filter((component) => !component.mode.startsWith('l'))) {
+    const name = path === program ? program : `${path}, which leads to ${program},`;
+    const fix = (command: string) => `move the program to a folder such as /usr/local/sbin, or run: ${command}`;
+    if (owner !== 'root') return { what: `${name} belongs to ${owner} instead of root`, fix: fix(`chown root ${posixQuote(path)}`) };
+    if (mode[5] !== 'w' && mode[8] !== 'w') continue;
+    // A sticky folder such as /tmp is meant to be shared, so its mode must not be changed.
+    const isShared = mode[9] === 't';
+    return {
+      what: `${name} is writable by users other than root`,
+      fix: isShared ? 'move the program to a folder such as /usr/local/sbin' : fix(`chmod go-w ${posixQuote(path)}`),
+    };
+  }
+  return /[xst]/.test(file.mode) ? undefined : { what: `${program} is not executable`, fix: `run: chmod u+x ${posixQuote(program)}` };
+}
