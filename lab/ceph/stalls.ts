@@ -27,7 +27,7 @@ interface RebootStalls {
 export async function compareRebootStalls(fixture: CephFixture): Promise<readonly Verdict[]> {
   const { cluster } = fixture;
   const plainPeriods: RebootPeriod[] = [];
-  for (const node of cluster.nodes) plainPeriods.push(await rebootWithoutProxroll(cluster, node));
+  for (const node of cluster.nodes) plainPeriods.push(await rebootWithoutProxroll(fixture, node));
   const plain = await measureStalls(fixture, plainPeriods);
 
   await startRebootRun(cluster);
@@ -61,14 +61,14 @@ export async function compareRebootStalls(fixture: CephFixture): Promise<readonl
   ];
 }
 
-/** Returns the duration of the slowest write that started in this period. */
+/** Returns the longest wait of a write in this period. A write that was already waiting counts from the start of the period. */
 export function findLongestStallMs(writes: readonly Interval[], period: Interval): number {
-  const started = writes.filter(({ fromMs }) => fromMs >= period.fromMs && fromMs < period.toMs);
-  return Math.max(0, ...started.map(({ fromMs, toMs }) => toMs - fromMs));
+  const overlapping = writes.filter(({ fromMs, toMs }) => toMs > period.fromMs && fromMs < period.toMs);
+  return Math.max(0, ...overlapping.map(({ fromMs, toMs }) => toMs - Math.max(fromMs, period.fromMs)));
 }
 
 /** Reboots a node as a careful administrator does by hand: with `noout` set, and waiting for a healthy Ceph afterwards. */
-async function rebootWithoutProxroll(cluster: LabCluster, node: LabNode): Promise<RebootPeriod> {
+async function rebootWithoutProxroll({ cluster, client }: CephFixture, node: LabNode): Promise<RebootPeriod> {
   const { name, address } = node;
   const fromMs = Date.now();
   await cluster.ssh.run(address, `ceph osd set-group noout ${name}`);
@@ -78,6 +78,8 @@ async function rebootWithoutProxroll(cluster: LabCluster, node: LabNode): Promis
   await cluster.whole(node, 300_000);
   await cluster.ssh.run(address, `ceph osd unset-group noout ${name}`);
   await waitForHealthyCeph(cluster);
+  // A CephFS write can stay blocked after Ceph is healthy again, and must not be counted for the next reboot.
+  await client.waitForNewWrites();
   return { node: name, fromMs, toMs: Date.now() };
 }
 
