@@ -136,7 +136,9 @@ const unknownNode = '';
 function listActiveSteps({ steps, phase, paused }: RunState): readonly Step[] {
   const heldStep =
     phase === 'paused' && paused !== undefined && getPauseCodeProperties(paused.code).gate === true ? paused.step : undefined;
-  return [...steps.values()].flatMap(({ status, step }) => (status === 'in-flight' && step.id !== heldStep ? step : []));
+  return [...steps.values()].flatMap(({ status, step, isCalledOff }) =>
+    status === 'in-flight' && step.id !== heldStep && isCalledOff !== true ? step : [],
+  );
 }
 
 function takesMachineDown(step: Step): boolean {

@@ -87,3 +87,12 @@ test('reads no layout from a damaged snapshot', () => {
   for (const text of ['', '{"nodes":', 'null', '{"takenAtMs":1,"nodes":[],"guests":{"known":false}}'])
     assert.equal(parseClusterLayout(text), undefined);
 });
+
+test('does not show a node as down after its reboot was called off', () => {
+  const loan = { kind: 'osds-stopped', node: 'pve2', osds: [2], bootId: 'b2' } as const;
+  const stopped: readonly RunEvent[] = [...start('reboot'), { type: 'loan.taken', loan }];
+  const listRebootingNodes = (events: readonly RunEvent[]) =>
+    buildClusterMap(toRunState([began, ...events.map((event): TimedEvent => [10, event])]), layout).rebootingNodes;
+  assert.deepEqual(listRebootingNodes(stopped), ['pve2']);
+  assert.deepEqual(listRebootingNodes([...stopped, { type: 'loan.returned', loan, rebootCalledOff: true }]), []);
+});
