@@ -215,7 +215,7 @@ export function buildRunFailedNotification(
 
 /** Builds the alert that a peer node sends if the node running proxroll does not come back. It is prepared before that node reboots. */
 export function buildNodeDownNotification(state: RunState, peer: string, waitedMs: number): NotificationMessage {
-  const changes = state.loans.filter((change) => change.kind !== 'guard');
+  const changes = state.loans.filter(({ kind }) => kind !== 'guard' && kind !== 'hook');
   return {
     ...getNotificationRunFields(state, state.lastAtMs),
     host: peer,

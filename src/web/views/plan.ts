@@ -21,6 +21,7 @@ import { checkForUpdatesButton, renderButtons, renderActionForm, type WebUiUser 
 import { formatRoughDuration, renderNote, renderTiles } from './components.ts';
 import { createApprovalButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
+import { describePlannedHook } from '../../model/run/hook.ts';
 
 const maxListedGuests = 3;
 
@@ -101,6 +102,10 @@ function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
+    ${renderTurnList(
+      'Hooks',
+      (plan.hooks ?? []).map((hook) => ({ node: hook.name, facts: [describePlannedHook(hook)] })),
+    )}
     ${renderTurnList(
       'Skipped',
       skippedMachines.map(({ subject, why }) => ({ node: subject, facts: [why] })),

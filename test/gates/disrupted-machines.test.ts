@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planSimulatedCluster } from '../../sim/rehearsal/compare-plans.ts';
+import { parseScenario } from '../../sim/scenario/scenario.ts';
+import { configSchema } from '../../src/config/schema.ts';
+import { listMachinesDisruptedByStep, listRestartedGuests, mayInterruptNodeGuests } from '../../src/gates/disrupted-machines.ts';
+import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
+import type { MachineStep, Step } from '../../src/model/plan/step.ts';
+import { mapQueryResult } from '../../src/model/query-result.ts';
+
+const scenario = parseScenario(
+  `intent: The guests must cover every way of leaving a node
+world: three-nodes
+due: [pve1]
+guests:
+  201: { kind: lxc, name: moves, on: pve1, tags: [k8s] }
+  202: { name: stops, on: pve1 }
+  203: { name: stays, on: pve1 }
+  204: { name: managed-vm, on: pve1, ha: {} }
+  205: { kind: lxc, name: managed, on: pve1, ha: {} }
+  206: { kind: lxc, name: elsewhere, on: pve2, ha: {} }
+  207: { kind: lxc, name: 'off', on: pve1, status: stopped }
+  208: { kind: lxc, name: makes-room, on: pve2 }
+config:
+  guests: { by_vmid: { 202: shutdown, 203: leave } }
+  machines: { backup: { kind: linux, vmid: 202, name: stops } }
+expect: { run: finished }`,
+  'scenario.yaml',
+);
+const config = configSchema.parse(scenario.config);
+const { snapshot, plan } = await planSimulatedCluster(scenario, config);
+
+const nodeStep = (kind: string, more: object = {}) => ({ id: kind, kind, node: 'pve1', why: '', ...more }) as Step;
+const machineStep = (kind: MachineStep['kind'], more: Partial<MachineStep> = {}): Step => ({
+  id: kind,
+  kind,
+  node: 'nas',
+  why: '',
+  awaited: '',
+  ...more,
+});
+const listNames = (step: Step, cluster: ClusterState = snapshot, used: Plan = plan) =>
+  listMachinesDisruptedByStep(step, cluster, used, config).map(({ name }) => name);
+
+const everyone = ['pve1', 'moves', 'stops', 'stays', 'managed'];
+const nodeSteps: readonly (readonly [Step, readonly string[], mayInterruptGuests: boolean])[] = [
+  [nodeStep('fetch'), [], false],
+  [nodeStep('maintenance-on'), ['pve1', 'managed'], true],
+  [nodeStep('drain'), ['pve1', 'moves', 'stops', 'managed'], true],
+  [nodeStep('drain', { sparesStopped: true }), ['pve1', 'moves', 'managed'], true],
+  [nodeStep('upgrade'), ['pve1'], false],
+  ...['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot'].map((kind) => [nodeStep(kind), everyone, true] as const),
+  [nodeStep('rejoin'), [], false],
+  [nodeStep('maintenance-off'), [], true],
+  [nodeStep('restart-ceph'), [], false],
+];
+for (const [step, names, mayInterruptGuests] of nodeSteps)
+  test(`the node step ${step.kind} disrupts: ${names.join(', ') || 'nothing'}`, () => {
+    assert.deepEqual(listNames(step), names);
+    assert.equal(mayInterruptNodeGuests(step), mayInterruptGuests);
+  });
+
+test('the end of maintenance disrupts only the HA containers that have left the node', () => {
+  const guests = mapQueryResult(snapshot.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
+  assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...snapshot, guests }), ['managed']);
+});
+
+test('a drain also disrupts a container that makes room on another node', () => {
+  const out = [{ vmid: 208, title: '', from: 'pve2', to: 'pve3', bytes: 1 }];
+  const withRoom = { ...plan, tracks: plan.tracks.map((track) => ({ ...track, out })) };
+  assert.deepEqual(listNames(nodeStep('drain'), snapshot, withRoom), ['pve1', 'moves', 'stops', 'managed', 'makes-room']);
+  assert.deepEqual(
+    listRestartedGuests('pve3', snapshot, withRoom, config).map(({ name }) => name),
+    [],
+  );
+});
+
+test('every machine step is disruptive, except those that refresh, restore or verify', () => {
+  const harmless = ['refresh', 'dnf-refresh', 'open', 'start', 'start-guests', 'prove', 'drop-snapshot'];
+  const disruptive = ['look', 'upgrade', 'restart', 'roll-back', 'open-heart-surgery'];
+  for (const kind of harmless) assert.deepEqual(listNames(machineStep(`machines:${kind}`)), [], kind);
+  for (const kind of disruptive) assert.deepEqual(listNames(machineStep(`machines:${kind}`)), ['nas'], kind);
+  assert.deepEqual(listNames(machineStep('certificates:deploy', { certificate: 'web' })), []);
+  assert.deepEqual(listNames(machineStep('exporters:install', { exporter: { kind: 'node', on: 'nas', name: 'nas', flags: {} } })), []);
+  assert.equal(mayInterruptNodeGuests(machineStep('machines:restart')), false);
+});
+
+test('describes nodes, machines, devices and guests with the cause of their disruption', () => {
+  const list = (step: Step) => listMachinesDisruptedByStep(step, snapshot, plan, config);
+  assert.deepEqual(list(nodeStep('upgrade')), [{ kind: 'node', title: 'pve1', name: 'pve1', turn: 'pve1' }]);
+  assert.deepEqual(list(machineStep('machines:shut-guests', { dependants: [{ vmid: 201, kind: 'lxc', title: '' }] })), [
+    { kind: 'machine', title: 'nas', name: 'nas', turn: 'nas', configKey: 'nas' },
+    { kind: 'guest', title: 'ct 201 (moves)', name: 'moves', turn: 'nas', guest: { vmid: 201, kind: 'lxc', node: 'pve1', tags: ['k8s'] } },
+  ]);
+  assert.deepEqual(list(machineStep('unifi:restart', { node: 'attic', device: { controller: 'site', mac: '', model: '' } })), [
+    { kind: 'machine', title: 'attic', name: 'attic', turn: 'attic', configKey: 'site' },
+  ]);
+  const title = 'vm 202 (stops)';
+  assert.deepEqual(list(machineStep('machines:upgrade', { node: title, guest: { kind: 'qemu', vmid: 202 } })), [
+    { kind: 'guest', title, name: 'stops', turn: title, guest: { vmid: 202, kind: 'qemu', node: 'pve1', tags: [] }, configKey: 'backup' },
+  ]);
+});
