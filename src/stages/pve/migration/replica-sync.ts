@@ -34,7 +34,9 @@ const pollIntervalMs = 15_000;
 export async function syncReplicasBeforeDrain(node: string, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   const cluster = context.getClusterState();
-  if (context.state().plan?.tracks.some((track) => track.node === node && track.drained) !== true) return;
+  const nodePlan = context.state().plan?.tracks.find((track) => track.node === node);
+  // With `drain: when-rebooting`, a node that reboots is drained only after its upgrade.
+  if (nodePlan === undefined || (!nodePlan.drained && nodePlan.rebootReasons.length === 0)) return;
   const leaving = valueOrDefault(cluster.guests, []).filter((guest) => {
     if (guest.node !== node || guest.replicas === undefined || !needsEvacuation(guest)) return false;
     return evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
@@ -58,9 +60,11 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
  * because the return step reports every guest that cannot move back.
  */
 export async function syncReplicasBeforeReturn(node: string, context: RunContext): Promise<void> {
-  const { plan, loans } = context.state();
+  const { plan, loans, guests: moves } = context.state();
   const { config } = context.runtime;
-  const vmids = new Set(plan?.tracks.find((track) => track.node === node)?.guests.map(({ vmid }) => vmid));
+  // The plan lists no guests for a node that is drained only after its upgrade.
+  const planned = plan?.tracks.find((track) => track.node === node)?.guests ?? [];
+  const vmids = new Set([...planned, ...moves.filter(({ from }) => from === node)].map(({ vmid }) => vmid));
   const returning = valueOrDefault(context.getClusterState().guests, []).filter(
     (guest) => vmids.has(guest.vmid) && guest.node !== node && (config.return_guests || guest.ha !== undefined),
   );

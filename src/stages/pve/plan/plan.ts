@@ -30,6 +30,7 @@ import { getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-sel
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from './node-steps.ts';
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
+import { describeStaleReplicas } from './stale-replicas.ts';
 import { formatSkippedUpdates } from '../../../model/cves/security-selection.ts';
 
 /**
@@ -128,6 +129,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
           ? undefined
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         describeEarlyShutdown(planned, name, set, cluster, config),
+        drained || reboots ? describeStaleReplicas(name, cluster, config) : undefined,
         ...skippedCeph,
         set.skipped && formatSkippedUpdates(set.skipped),
       ),

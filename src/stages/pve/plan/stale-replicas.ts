@@ -1,0 +1,18 @@
+/** Announces in the plan which replicas the run syncs before their guests migrate. */
+import type { Config } from '../../../config/schema.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { isReplicaStale } from '../../../model/guests/disks.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { formatGuestTitle, type ReplicaFacts } from '../../../model/guests/guest.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
+
+/** The syncs are a note and not steps, because replicas grow stale and recent again by themselves, which must not void an approval. */
+export function describeStaleReplicas(node: string, cluster: ClusterState, config: Config): string | undefined {
+  const needsSync = ({ lastSyncS, switchedOff }: ReplicaFacts) =>
+    switchedOff !== true && lastSyncS.known && lastSyncS.value > 0 && isReplicaStale(lastSyncS.value, cluster.takenAtMs, config.limits);
+  const guests = listActiveGuests(cluster, node)
+    .filter(({ replicas }) => replicas?.known === true && replicas.value.some(needsSync))
+    .filter((guest) => evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)));
+  return guests.length === 0 ? undefined : `stale replicas of ${formatShortList(guests.map(formatGuestTitle))} are synced first`;
+}
