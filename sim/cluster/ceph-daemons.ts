@@ -140,6 +140,12 @@ export class SimCephDaemons {
     else this.#startProcess(daemon, startMs);
   }
 
+  /** Ends the process without a request. The unit stays failed until somebody starts it. */
+  crash(daemon: SimCephDaemon): void {
+    this.#endProcess(daemon);
+    daemon.state = 'failed';
+  }
+
   #endProcess(daemon: SimCephDaemon): void {
     Object.assign(daemon, { state: 'inactive', pid: 0, isRestarting: false });
     this.#elect();

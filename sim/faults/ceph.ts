@@ -1,4 +1,4 @@
-/** Faults that affect Ceph: rebalancing, and daemons that do not start. */
+/** Faults that affect Ceph: rebalancing, and daemons that crash or do not start. */
 import { z } from 'zod';
 import { formatCephDaemon } from '../../src/model/cluster/ceph.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
@@ -15,6 +15,10 @@ export const cephFaults = {
   breaksDaemon: (name: string): Fault => ({
     title: `${name} will crash whenever it starts`,
     inject: ({ world }) => void (getDaemon(world, name).isBroken = true),
+  }),
+  crashesDaemon: (name: string): Fault => ({
+    title: `${name} crashes`,
+    inject: ({ world }) => world.ceph.daemons.crash(getDaemon(world, name)),
   }),
   repairsDaemon: (name: string): Fault => ({
     title: `somebody repairs and starts ${name}`,
@@ -35,5 +39,6 @@ function getDaemon(world: World, name: string) {
 export const cephFaultSyntax = [
   defineFaultSyntax({ ceph: z.literal('rebalances'), for: timeSpanSchema }, (fields) => cephFaults.rebalances(fields.for)),
   defineFaultSyntax({ ceph: z.literal('breaks'), daemon: z.string() }, ({ daemon }) => cephFaults.breaksDaemon(daemon)),
+  defineFaultSyntax({ ceph: z.literal('crashes'), daemon: z.string() }, ({ daemon }) => cephFaults.crashesDaemon(daemon)),
   defineFaultSyntax({ ceph: z.literal('is-repaired'), daemon: z.string() }, ({ daemon }) => cephFaults.repairsDaemon(daemon)),
 ];

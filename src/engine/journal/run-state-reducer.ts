@@ -190,6 +190,7 @@ function reduceEvent(
         restartedCephDaemons: event.restarted,
         ...(event.left.length === 0 ? {} : { hasOutdatedCeph: true }),
       };
+      removeUnfinishedSteps(steps, event.node);
       return {};
     }
     case 'warned': {

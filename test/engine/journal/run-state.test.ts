@@ -25,3 +25,18 @@ test('does not modify an earlier state when more entries are read', () => {
     assert.deepEqual(held, before);
   }
 });
+
+test('drops an interrupted Ceph restart that the run has skipped', () => {
+  const first = journals[0]?.[0];
+  assert.ok(first !== undefined);
+  const daemons = [{ type: 'mon', id: 'pve2', host: 'pve2' }] as const;
+  const id = 'pve/pve2/restart-mon.pve2';
+  const events: readonly (typeof first.event)[] = [
+    { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [], hasOutdatedCeph: true },
+    { type: 'steps.planned', wave: 'restart-ceph', steps: [{ id, kind: 'restart-ceph', node: 'pve2', why: 'old code', daemons }] },
+    { type: 'step.started', step: id, why: 'old code', remembered: { outdated: ['pve2'] } },
+    { type: 'ceph.done', node: 'pve2', restarted: 0, left: ['reboot is set to never'] },
+  ];
+  const state = replayJournalEntries([first, ...events.map((event) => ({ ...first, event }))]);
+  assert.equal(state?.steps.size, 0);
+});

@@ -14,6 +14,7 @@ import type { RestartCephStep } from '../../../model/plan/step.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { findNodeSkipReason } from '../plan/plan.ts';
+import { mayCephRestartHaveBegun } from '../steps/ceph-restart.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 
 /** A restart and the recovery after it rarely take longer than this. */
@@ -27,9 +28,11 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
   );
   const [first, ...others] = nodes;
   if (first === undefined) return;
-  // An interrupted restart is finished first. Its daemons may no longer look outdated, but Ceph has not recovered yet.
+  // An interrupted restart is finished first. Its daemons may no longer look outdated, but Ceph has not recovered yet. One that has
+  // not begun is planned again instead, because Ceph's health, the window and the configuration may all have changed since.
   for (const { step, status } of [...steps.values()])
-    if (step.kind === 'restart-ceph' && status === 'in-flight') await executeStep(step, context);
+    if (step.kind === 'restart-ceph' && status === 'in-flight' && (await mayCephRestartHaveBegun(step, context)))
+      await executeStep(step, context);
   const cluster = await waitForStateToPlanFrom([first, ...others], context);
   const outdated = nodes.flatMap((node) => predictOutdatedCephDaemons(node, cluster, emptyPackageSet));
   const planned = planCephRestarts(outdated, cluster, context.runtime.config);

@@ -7,7 +7,7 @@ import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { replacedExecutableProcessesQuery } from '../../../clients/linux/processes.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { formatCephDaemon, formatCephDaemons, isServingCephFs, type CephDaemon } from '../../../model/cluster/ceph.ts';
 import type { RestartCephStep, StepId } from '../../../model/plan/step.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
@@ -92,6 +92,20 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     },
   }),
 };
+
+/** Returns whether an interrupted step may have touched a daemon. It has not if all that it found outdated still run their old process. */
+export async function mayCephRestartHaveBegun(step: RestartCephStep, context: RunContext): Promise<boolean> {
+  const state = context.state().steps.get(step.id);
+  const outdated = state?.status === 'in-flight' ? state.remembered['outdated'] : undefined;
+  if (!Array.isArray(outdated) || outdated.length === 0) return true;
+  try {
+    const untouched = new Set(listDaemonsToRestart(await readUnits(step, context)).map(({ id }) => id));
+    return !outdated.every((id) => untouched.has(String(id)));
+  } catch (error) {
+    if (isTransientError(error)) return true;
+    throw error;
+  }
+}
 
 interface InspectedUnit extends CephUnitState {
   readonly isOutdated: boolean;
