@@ -14,7 +14,7 @@ import {
 } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
-import { planOsdStartOnResume } from '../steps/ceph-start-osds.ts';
+import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 
@@ -51,6 +51,8 @@ export async function drainAgainBeforeUpgrade(
 export async function drainAgainBeforeReboot(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
   const reboot = findStepOfKind(after, 'reboot');
   if (reboot === undefined || isStepDone(reboot, context)) return;
+  // The wait for the facts can take long and end in a pause, and OSDs that an interrupted process stopped must not stay down meanwhile.
+  await tryStartingOsdsUnlessRebooting(node, context);
   const cluster = await waitForNodeFacts(node, context);
   if (hasBootedSinceStepStart(reboot, cluster, context)) return;
   const startOsds = await planOsdStartOnResume(node, context);

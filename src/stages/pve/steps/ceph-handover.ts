@@ -19,6 +19,7 @@ import type { RebootStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { activeCephManagerQuery, cephFsQuery, failOverCephDaemon } from '../clients/ceph/daemons.ts';
+import { daemonOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
 import { osdMapQuery } from '../clients/ceph/osd-map.ts';
 import { controlCephUnits } from '../clients/ceph/units.ts';
 import { findPresentCeph } from '../discovery/node-selectors.ts';
@@ -27,11 +28,12 @@ import { assertOsdsSafeToStop } from './ceph-noout.ts';
 /** A takeover usually needs 5 s, but a standby may wait 45 s for clients to reconnect, and may have a long journal to replay. */
 const mdsTakeoverTimeoutMs = 3 * 60_000;
 const osdStopTimeoutMs = 60_000;
+const monitorElectionTimeoutMs = 15_000;
 const pollIntervalMs = 1000;
 
 /**
  * Fails over the node's active metadata server, stops its OSDs, and fails over its active manager. The manager is last, because Ceph needs
- * it to answer `ok-to-stop`. Failovers need no undoing.
+ * it to answer `ok-to-stop` for OSDs. Failovers need no undoing.
  *
  * @returns Whether the node runs any Ceph daemon. If so, time has passed since the caller's last checks.
  * @throws PauseError or ProcessStoppedError. The OSDs may be stopped then.
@@ -44,7 +46,22 @@ export async function handOverCephDaemons(step: RebootStep, cluster: ClusterStat
   if (select('mds', false).length > 0) for (const mds of select('mds', true)) await handOverMetadataServer(step, mds, context);
   if (select('osd', true).length > 0) await stopOsds(step, select('osd', true), select('osd', false), bootId, context);
   if (select('mgr', false).length > 0) for (const manager of select('mgr', true)) await handOverManager(manager, context);
+  if (select('mon', true).length > 0) await assertMonitorsSafeToStop(step, select('mon', true), context);
   return running.some(({ host }) => host === step.node);
+}
+
+/** The handover can take minutes, during which another monitor may have failed. A short election is waited out. */
+async function assertMonitorsSafeToStop(step: RebootStep, monitors: readonly CephDaemon[], context: RunContext): Promise<void> {
+  const query = daemonOkToStopQuery(
+    'mon',
+    monitors.map(({ id }) => id),
+  );
+  const problem = await pollUntilNoProblem(step, monitorElectionTimeoutMs, context, async () => {
+    const safety = await tryQuery(getLocalShell(context), query);
+    if (!safety.known) return safety.why;
+    return safety.value.safe ? undefined : safety.value.why;
+  });
+  if (problem !== undefined) throw buildUnsafeRebootPause(step.node, `Ceph cannot spare ${formatCephDaemons(monitors)}`, problem);
 }
 
 async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context: RunContext): Promise<void> {

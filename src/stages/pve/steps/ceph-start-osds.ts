@@ -80,6 +80,18 @@ export async function tryStartingStoppedOsds(node: string, context: RunContext):
   }
 }
 
+/** Starts the OSDs if their node responds and is not rebooting. Unlike the step that does so, this does not need to query Ceph. */
+export async function tryStartingOsdsUnlessRebooting(node: string, context: RunContext): Promise<void> {
+  const change = findStoppedOsds(node, context);
+  try {
+    if (change === undefined || (await readBootPhase(change, context)) !== 'running' || (await isRebootUnderWay(node, context))) return;
+  } catch (error) {
+    if (isTransientError(error)) return;
+    throw error;
+  }
+  await tryStartingStoppedOsds(node, context);
+}
+
 /** OSDs start with their node, and the rejoin step waits for them. */
 export async function forgetStoppedOsdsAfterBoot(node: string, context: RunContext): Promise<void> {
   const change = findStoppedOsds(node, context);
