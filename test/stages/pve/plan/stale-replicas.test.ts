@@ -22,7 +22,7 @@ const cases: readonly (readonly [title: string, replica: ReplicaFacts, change: t
 ];
 for (const [title, facts, change, keys, expected] of cases)
   test(title, () => {
-    const pending = knownValue({ changes: [change], removals: [], keptBack: [] });
+    const pending = knownValue({ changes: [{ ...change, origin: 'Debian' }], removals: [], keptBack: [] });
     const cluster = clusterState({
       nodes: [node('pve1'), node('pve2', { facts: { pending } }), node('pve3')],
       guests: [guest(101, { node: 'pve2', name: '', replicas: knownValue([facts]) })],
