@@ -1,6 +1,6 @@
 /** Inspects one node, guest or machine and fills in its inventory row. */
 import { aptUpdateArgv, heldPackagesQuery } from '../clients/apt/apt-get.ts';
-import { installedPackagesQuery } from '../clients/apt/dpkg.ts';
+import { formatDpkgAudit, installedPackagesQuery } from '../clients/apt/dpkg.ts';
 import { getPackageListsFetchedAtMs, lastAptUpdateTimeQuery, packageListAgeQueries } from '../clients/apt/package-lists.ts';
 import { readPackageState } from '../clients/apt/package-state.ts';
 import type { HostShell } from '../clients/core/command.ts';
@@ -25,6 +25,7 @@ import { summarizePendingUpdates, type MachineInspection } from '../stages/os-pa
 import { applianceProductsByMachineKind, getEffectiveMachineConfig, type MachineToPatch } from '../stages/os-patching/machine.ts';
 import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { isHaManagedContainer } from '../stages/os-patching/plan-machine.ts';
+import { isProxmoxVeRepository } from '../stages/pve/checks/nodes/repositories.ts';
 import { findPresentCeph } from '../stages/pve/discovery/node-selectors.ts';
 import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
 import { addSkipReason, type InventoryTarget } from './targets.ts';
@@ -82,16 +83,23 @@ async function inspectNode(
     ...(outdatedCeph.length === 0 ? [] : [`old Ceph code in ${formatCephDaemons(outdatedCeph)}`]),
   ];
   const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
+  const listsFetchedAtMs =
+    facts.repositories.known && !facts.repositories.value.some(isProxmoxVeRepository)
+      ? unknownValue('it has no Proxmox VE repository, so its package lists show no Proxmox VE updates')
+      : getPackageListsFetchedAtMs({ fetched, updatedAtMs });
   const reading: UpdateReading = {
     ...describePackages(pending.value, changelogs, runtime.config, runtime.ports.clock.now()),
-    listsFetchedAtMs: resolvePackageListTime(getPackageListsFetchedAtMs({ fetched, updatedAtMs }), row.lastListRefresh),
+    listsFetchedAtMs: resolvePackageListTime(listsFetchedAtMs, row.lastListRefresh),
     heldPackages: valueOrDefault(aptHolds, []),
     restartReasons:
       reasons.length > 0
         ? knownValue(reasons)
         : mapQueryResult(combineQueryResults({ kernel, rebootRequired, changedSinceBoot, ceph: cluster.ceph }), () => []),
   };
-  return addCveFixesToRow({ ...row, reading }, fixes);
+  // apt no longer lists an update as pending once it has been unpacked, even if its installation was never completed.
+  const audit = valueOrDefault(facts.dpkgAudit, '').trim();
+  const readError = audit === '' ? undefined : `some packages are only partly installed: ${formatDpkgAudit(audit)}`;
+  return addCveFixesToRow({ ...row, reading, ...omitUndefined({ readError }) }, fixes);
 }
 
 async function inspectGuestOrMachine(

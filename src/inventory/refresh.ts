@@ -9,7 +9,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../engine/steps/failures.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { SupportEndDates } from '../model/inventory/end-of-support.ts';
-import { getInventoryRowId, type Inventory, type InventoryRow } from '../model/inventory/inventory.ts';
+import { getInventoryRowId, type Inventory, type InventoryRow, type PackageListRefreshAttempt } from '../model/inventory/inventory.ts';
 import { addTodayToHistory, mergeInventoryRow } from '../model/inventory/merge.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
@@ -44,7 +44,7 @@ export async function collectInventory(
   const previous = valueOrDefault(await readInventory(store), undefined);
   const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
   const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
-  const listRefreshTimes = listPackageListRefreshTimes(lastRun);
+  const listRefreshes = listPackageListRefreshes(lastRun);
   const context: InspectionContext = {
     runtime,
     cluster,
@@ -58,7 +58,7 @@ export async function collectInventory(
     const stored = previousRows.get(getInventoryRowId(target.row));
     // A different name means that the VMID may now belong to another guest. A guest that is no longer enrolled loses its old data.
     const previousRow = stored?.name === target.row.name && target.row.enrolled ? stored : undefined;
-    const listed = addRunRecords(target.row, previousRow, history, listRefreshTimes);
+    const listed = addRunRecords(target.row, previousRow, history, listRefreshes);
     const release = await slots.acquire();
     try {
       const result = await runOrReturnSkipReason(listed.title, runtime, () =>
@@ -103,24 +103,32 @@ function addRunRecords(
   row: InventoryRow,
   previous: InventoryRow | undefined,
   history: MetricsHistory,
-  listRefreshTimes: ReadonlyMap<string, number>,
+  listRefreshes: ReadonlyMap<string, PackageListRefreshAttempt>,
 ): InventoryRow {
   const lastPatchedAtMs = (row.kind === 'node' ? history.nodes : history.machines)?.[row.title]?.patchedAtMs;
-  const refreshedByRunAtMs = listRefreshTimes.get(row.title) ?? 0;
+  const byRun = listRefreshes.get(row.title);
   const stored = previous?.lastListRefresh;
-  const lastListRefresh = refreshedByRunAtMs > (stored?.atMs ?? 0) ? { atMs: refreshedByRunAtMs } : stored;
+  const lastListRefresh = (byRun?.atMs ?? 0) > (stored?.atMs ?? 0) ? byRun : stored;
   return { ...row, ...omitUndefined({ lastPatchedAtMs, lastListRefresh }) };
 }
 
-/** Returns when the run successfully refreshed each machine's package lists, keyed by the machine's title. */
-function listPackageListRefreshTimes(run: RunState | undefined): ReadonlyMap<string, number> {
-  return new Map(
-    [...(run?.steps.values() ?? [])].flatMap((state) =>
-      state.status === 'done' && /(^|-)refresh$/.test(getStepKindWithoutStage(state.step.kind))
-        ? [[state.step.node, state.endedAtMs] as const]
-        : [],
-    ),
-  );
+/**
+ * Returns the run's attempts to refresh package lists, keyed by the machine's title. A failed attempt must be included, because it also
+ * updates the time stamp by which the age of apt's lists is judged.
+ */
+function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap<string, PackageListRefreshAttempt> {
+  const attempts = new Map<string, PackageListRefreshAttempt>();
+  if (run === undefined) return attempts;
+  const error = `the attempt in run ${run.run} did not succeed`;
+  for (const { id, kind, node } of run.waves.flatMap(({ steps }) => steps)) {
+    if (!/(^|-)refresh$/.test(getStepKindWithoutStage(kind))) continue;
+    const state = run.steps.get(id);
+    if (state?.status === 'done') attempts.set(node, { atMs: state.endedAtMs });
+    else if (state?.status === 'in-flight') attempts.set(node, { atMs: state.startedAtMs, error });
+    // The unfinished steps of a machine are dropped when it fails.
+    else if (state === undefined) attempts.set(node, { atMs: run.lastAtMs, error });
+  }
+  return attempts;
 }
 
 /** A table that cannot be read is left out, because the built-in dates then apply. */

@@ -2,7 +2,6 @@
 import { readInventory, writeInventory } from '../../engine/inventory/inventory-file.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
-import { readApproval } from '../../engine/planning/approval.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -29,10 +28,12 @@ export function createInventoryActions(
   };
 }
 
-/** Newer package lists would change what a run installs, so they are not fetched while a plan is approved or being executed. */
+/**
+ * Newer package lists would change what a run installs, so they are not fetched while a plan is being executed. An approval is no such
+ * reason, because the scheduled run refreshes the lists itself before it compares its plan with the approved one.
+ */
 async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
   if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';
-  if ((await readApproval(store)) !== undefined) return 'newer ones could invalidate the approved plan';
   try {
     return (await findUnfinishedRun(store)) === undefined ? undefined : 'a run is unfinished; see: proxroll status';
   } catch (error) {

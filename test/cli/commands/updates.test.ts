@@ -148,13 +148,13 @@ test('leaves the package lists to a process that holds their lock', async () => 
   assert.equal((await readStatuses(program, '--refresh'))['web'], 'up-to-date');
 });
 
-test('does not refresh package lists while a plan is approved or a run is active', async () => {
+test('refreshes the package lists while a plan is approved, but not while a run is active', async () => {
   const program = await createCluster('timer: approved-plans', { pve2: { pending: [openssl] } });
   const { digest } = JSON.parse((await program.calls(['plan', '--json'])).out) as { digest: string };
   await program.calls(['approve', digest]);
   program.commands.length = 0;
-  assert.match((await program.calls(['updates', '--refresh'])).err, /not refreshed, because newer ones could invalidate the approved plan/);
-  assert.deepEqual(listAptUpdateHosts(program), []);
+  await program.calls(['updates', '--refresh']);
+  assert.deepEqual(listAptUpdateHosts(program), ['pve1', 'pve2', 'pve3']);
   program.startsInBackground();
   assert.match((await program.calls(['updates', '--refresh'])).err, /nothing was refreshed, because a run is in progress/);
   await program.ends();
@@ -225,5 +225,40 @@ test('refuses an unknown name and a malformed CVE id', async () => {
   assert.match(
     await readOutput(program, 'updates', '--cve', 'cve-2024-3094'),
     /^No pending or recently installed update names CVE-2024-3094\./,
+  );
+});
+
+test('gives no all-clear for a guest whose package lists a run could not refresh', async () => {
+  const program = await createCluster();
+  await program.calls(['updates', '--refresh']);
+  const { apt, repositories } = getWebGuest(program);
+  apt.brokenRepositories.set(repositories[0]?.uri ?? '', '404  Not Found');
+  await program.runs();
+  assert.equal((await readStatuses(program))['web'], 'stale');
+  apt.brokenRepositories.clear();
+  assert.equal((await readStatuses(program, '--refresh'))['web'], 'up-to-date');
+});
+
+test('gives no all-clear for a node whose package lists a run could not refresh', async () => {
+  const program = await createCluster();
+  const { apt, repositories } = program.world.node('pve2');
+  apt.brokenRepositories.set(repositories[0]?.uri ?? '', '401  Unauthorized');
+  await program.runs();
+  const { pve1, pve2 } = await readStatuses(program);
+  assert.deepEqual({ pve1, pve2 }, { pve1: 'up-to-date', pve2: 'stale' });
+});
+
+test('gives no all-clear for a node without a Proxmox VE repository', async () => {
+  const debianOnly = [{ uri: 'http://deb.debian.org/debian', suite: 'trixie', component: 'main' }];
+  const program = await createCluster('{}', { pve2: { repositories: debianOnly } });
+  assert.match(await readOutput(program, 'updates', '--refresh'), /pve2 stale unknown unknown .* pve2: it has no Proxmox VE repository/);
+});
+
+test('gives no all-clear for a node with partly installed packages', async () => {
+  const dpkgAudit = 'The following packages are only half configured, probably due to problems\nconfiguring them:\n libssl3  SSL library\n';
+  const program = await createCluster('{}', { pve2: { dpkgAudit } });
+  assert.match(
+    await readOutput(program, 'updates', '--refresh'),
+    /pve2 unknown .* pve2: some packages are only partly installed: .*libssl3/,
   );
 });

@@ -138,11 +138,12 @@ function compareWithReferenceNode(
   };
 }
 
+export function isProxmoxVeRepository({ component, uri }: RepositoryFacts): boolean {
+  return /^(pve-enterprise|pve-no-subscription|pve-test|pvetest)$/.test(component) || /\/debian\/pve\/?$/.test(uri);
+}
+
 function checkProxmoxRepository({ node }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
-  if (
-    rows.some((row) => /^(pve-enterprise|pve-no-subscription|pve-test|pvetest)$/.test(row.component) || /\/debian\/pve\/?$/.test(row.uri))
-  )
-    return [];
+  if (rows.some(isProxmoxVeRepository)) return [];
   return {
     severity: 'warning',
     subject: node,
