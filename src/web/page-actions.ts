@@ -18,6 +18,8 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('resources') }),
   /** Reads data that only root can read, such as which nodes are on hold and which plan is approved. */
   z.strictObject({ wish: z.literal('facts') }),
+  /** Asks whether the timer waits for an approval. Unlike `facts`, the answer names no machine, so every account may have it. */
+  z.strictObject({ wish: z.literal('approval-needed') }),
   /** Checks every machine for updates and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
   z.strictObject({ wish: z.literal('pause'), run }),
@@ -83,6 +85,7 @@ const resultSchema = z.union([
   z.strictObject({ said: z.string() }),
   z.strictObject({ refused: z.string(), seen: z.string().optional(), next: z.string() }),
   z.strictObject({ facts: factsSchema }),
+  z.strictObject({ isApprovalNeeded: z.boolean() }),
 ]);
 
 export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;

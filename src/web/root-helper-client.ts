@@ -16,6 +16,8 @@ const quickAnswerTimeoutMs = 3000;
 export interface RootHelperClient {
   /** Returns the cached data that only root can read, if there is any, and refreshes it in the background if it is too old. */
   getFacts(ticket: string, from: string, maxAgeMs?: number): WebUiRootOnlyData | undefined;
+  /** Returns false if the timer is off or starts runs without an approval. It returns true if the root helper does not say. */
+  mayNeedApproval(ticket: string, from: string): Promise<boolean>;
   /** Makes the next call of `getFacts` refresh the data. */
   expireFacts(): void;
   /** The cached data, however old it is. */
@@ -89,6 +91,10 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       return rehearsal;
     },
     expireFacts,
+    mayNeedApproval: async (ticket, from) => {
+      const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed' } });
+      return !('isApprovalNeeded' in result) || result.isApprovalNeeded;
+    },
     getFacts: (ticket, from, maxAgeMs = factsTtlMs) => {
       if (cached === undefined || clock.elapsed() - cached.askedMs >= maxAgeMs) void refreshFacts(ticket, from);
       return cached?.facts;

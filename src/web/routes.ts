@@ -146,7 +146,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   ): Promise<{ data: WebUiViewData; inventory: DisplayedInventory; viewer: WebUiUser; views: Views }> {
     const shared = await getViewData();
     const { stored, nowMs } = shared;
-    const { request, rehearsal, lastFacts } = root;
+    const { request, rehearsal } = root;
     const viewer: WebUiUser = {
       ...account,
       token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
@@ -155,14 +155,16 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (getClusterVisibility(account.permissions) !== 'full') {
       // The root helper redacts its answers to such an account, whereas its answers to others may name hidden nodes and guests.
       const isOwnRequest = request?.by === account.name && request.isRedacted;
-      const mayNeedApproval = lastFacts === undefined || (lastFacts.requiresApproval === true && lastFacts.nextRunAtMs !== undefined);
       return {
         data: isOwnRequest ? { ...shared, request } : shared,
         inventory: toDisplayedInventory(restrictInventory(stored.inventory, account.permissions), nowMs, true),
         viewer,
         views: {
           home: renderRestrictedHomeSections,
-          plan: (data) => renderRestrictedPlanView(data, viewer, mayNeedApproval),
+          plan: async (data) => {
+            const mayApprove = stored.planned !== undefined && viewer.findMissing('approve').length === 0;
+            return renderRestrictedPlanView(data, viewer, mayApprove && (await root.mayNeedApproval(ticket, from)));
+          },
           headline: describeRunPhase,
           report: servePartialReport,
         },
@@ -247,7 +249,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const { token = '', ...fields } = Object.fromEntries(new URLSearchParams(body));
     const passesCsrfCheck = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
     const action = passesCsrfCheck ? parseWebUiAction(fields) : undefined;
-    if (action === undefined || action.wish === 'facts' || action.wish === 'resources')
+    if (action === undefined || ['facts', 'resources', 'approval-needed'].includes(action.wish))
       return buildActionResponse(viewer, 400, {
         refused: 'the request did not come from a form on this page',
         next: 'go back, reload the page and try again',

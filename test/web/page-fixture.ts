@@ -74,6 +74,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
     sendAction: (request) => {
       if (request.wish.wish === 'facts') return Promise.resolve({ facts: options.root ?? { holds: [] } });
       if (request.wish.wish === 'resources') return Promise.resolve({ resources: { nodes, guests } });
+      if (request.wish.wish === 'approval-needed') return Promise.resolve({ isApprovalNeeded: options.root?.requiresApproval === true });
       asked.push(request);
       return Promise.resolve(options.answer?.(request) ?? { said: 'Done' });
     },

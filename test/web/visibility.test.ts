@@ -163,3 +163,10 @@ test('logs in an account whose name is not ASCII', async (context) => {
   assert.equal(answer.status, 200);
   assert.match(answer.body, /jörg@pve/);
 });
+
+test('does not offer an approval that the timer does not need, even if no administrator has opened the page', async (context) => {
+  const page = await answering([], { accounts: { [user]: { '/': administrator, '/vms/300': noAccess } } });
+  context.after(() => page.close());
+  await savePlan(page);
+  assert.deepEqual(buttonsIn(await page.get('/plan', user)), ['start']);
+});

@@ -40,6 +40,8 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return { resources: await (await session.connectForControl()).listResources() };
     case 'facts':
       return { facts: await readFactsForPage(session) };
+    case 'approval-needed':
+      return { isApprovalNeeded: await isApprovalNeeded(session) };
     case 'look':
       return checkForUpdates(await session.connect());
     case 'pause':
@@ -100,6 +102,11 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
       asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
     }),
   };
+}
+
+async function isApprovalNeeded(session: CliSession): Promise<boolean> {
+  const { timer } = await session.config();
+  return timer === 'approved-plans' && (await (await session.connectForRecords()).getNextTimerStart()) !== undefined;
 }
 
 /** The plan is made last, so that it matches the package lists that a run would use. */

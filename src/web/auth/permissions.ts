@@ -119,6 +119,7 @@ const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMg
 const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.
   resources: { node: [], guest: [], patchesGuests: false },
+  'approval-needed': { node: [], guest: [], patchesGuests: false },
   facts: view,
   pause,
   look: manage,

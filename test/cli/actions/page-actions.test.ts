@@ -267,3 +267,13 @@ test('refreshes the inventory and the plan, and keeps that plan after a trial wi
   await service.calls(['plan', '-c', '/root/trial.yaml']);
   assert.deepEqual(await readNewestFullPlan(store), shown);
 });
+
+test('says that an approval is needed only if the timer is on and waits for one', async () => {
+  const partial: Acl = { '/': administrator, '/nodes/pve3': noAccess };
+  const ask = async (config: string, nextStartMs: number | undefined) =>
+    Object.assign(await make(config), { nextStartMs }).wishes({ wish: 'approval-needed' }, partial);
+  const sunday = Date.UTC(2026, 2, 8, 4);
+  assert.deepEqual(await ask('timer: approved-plans', sunday), { isApprovalNeeded: true });
+  assert.deepEqual(await ask('timer: approved-plans', undefined), { isApprovalNeeded: false });
+  assert.deepEqual(await ask('{}', sunday), { isApprovalNeeded: false });
+});

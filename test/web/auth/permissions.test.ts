@@ -158,7 +158,7 @@ const manageNode = 'Sys.Audit Sys.PowerMgmt Sys.Modify';
 const moveGuest = 'VM.Audit VM.PowerMgmt VM.Migrate';
 const patchGuest = `${moveGuest} VM.Snapshot VM.Console VM.GuestAgent.Unrestricted`;
 
-const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources'>, readonly [node: string, guest: string]>> = {
+const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources' | 'approval-needed'>, readonly [node: string, guest: string]>> = {
   facts: ['Sys.Audit', 'VM.Audit'],
   pause: ['Sys.Audit Sys.PowerMgmt', 'VM.Audit VM.PowerMgmt'],
   look: [manageNode, 'VM.Audit'],
