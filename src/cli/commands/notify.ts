@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import { defaultReceivers } from '../../config/sections/receivers.ts';
 import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatHoldStatus } from '../../model/cluster/hold.ts';
@@ -34,9 +36,12 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     .description('send a test message to all receivers, or to those named, and show the result for each')
     .argument('[receiver...]', 'receiver names from the configuration')
     .option('--json', 'print the result as JSON')
-    .action(async (names: readonly string[], { json }: { json?: true }) => {
+    .action(async (requested: readonly string[], { json }: { json?: true }) => {
       const config = await session.config();
       const known = Object.keys(config.receivers);
+      // Version 0.3.0 had a second default receiver, `root-reboots`, whose mails now go to `root`.
+      const usesDefaults = isDeepStrictEqual(config.receivers, defaultReceivers);
+      const names = requested.map((name) => (usesDefaults && name === 'root-reboots' ? 'root' : name));
       const unknownNames = names.filter((name) => !known.includes(name));
       if (known.length === 0)
         throw new CommandRefusedError(

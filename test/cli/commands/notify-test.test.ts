@@ -105,3 +105,11 @@ test('config check accepts reachable receivers', async () => {
   assert.match(out, /^The configuration is valid:\n/);
   assert.equal(exit, 0);
 });
+
+test('notify test accepts root-reboots, the second default receiver of earlier releases', async () => {
+  const { environment } = setting({ receivers: [{ ...phone, name: 'root' }] }, fine);
+  const readConfig = () => Promise.resolve(parseConfigText('{}', '/etc/proxroll/config.yaml'));
+  const { exit, out } = await runFakeCli(['notify', 'test', 'root-reboots'], { environment: { ...environment, readConfig } });
+  assert.deepEqual({ exit, out }, { exit: 0, out: 'root (mail): message sent\n' });
+  assert.equal((await runFakeCli(['notify', 'test', 'root-reboots'], setting({}, fine))).exit, 2);
+});
