@@ -97,6 +97,8 @@ export interface CliEnvironment {
 export interface WebUiProcessDependencies {
   /** Serves the web page until no browser has used it for a while. */
   serve(): Promise<void>;
+  /** Serves the web UI for a simulated cluster on the loopback address. */
+  serveDemo(options: DemoOptions): Promise<{ readonly url: string; close(): Promise<void> }>;
   /** Reads the first line of stdin. */
   readLine(): Promise<string>;
   /** Asks Proxmox VE who owns the ticket, and what that account may do. */

@@ -6,13 +6,6 @@ import { printRunOutcome } from '../run-outcome.ts';
 import type { DemoOptions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
 
-declare module '../interfaces.ts' {
-  interface WebUiProcessDependencies {
-    /** Serves the web UI for a simulated cluster on the loopback address. */
-    serveDemo(options: DemoOptions): Promise<{ readonly url: string; close(): Promise<void> }>;
-  }
-}
-
 /** A run in the browser is slower, to leave time for pressing its buttons. */
 const defaultSpeeds = { terminal: 60, web: 15 };
 
