@@ -157,7 +157,7 @@ const helps: readonly [argv: string, text: string][] = [
       check [options]  check the configuration; report errors with line numbers
       show [options]   show the settings that you changed, with their defaults
       apply            pass the schedule to proxroll.timer; this happens
-                   automatically while the timer is on
+                       automatically while the timer is on
   sudoers          print the sudoers file that gives ssh_user full root access;
                        install it as /etc/sudoers.d/proxroll on every node
       help [command]   show help for a command

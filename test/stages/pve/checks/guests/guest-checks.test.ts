@@ -205,6 +205,16 @@ testCheck('memory', [
     ],
   ],
   ['HA guests count', withHa(guest(101, { ...haGuest, ...large })), ['blocker', /do not fit/]],
+  [
+    'unknown memory on the node that the HA manager would pick is not reported as a shortage',
+    {
+      snapshot: {
+        ...withHa(guest(101, haGuest)).snapshot,
+        guests: knownValue([guest(101, haGuest), guest(102, { node: 'pve2', memoryBytes: unknownValue('no status') })]),
+      },
+    },
+    ['unknown', /cannot tell whether pve\d has enough memory for vm 101/],
+  ],
   ['guests that may be stopped and started do not count', policy(where(guest(101, large)), 'shutdown'), 'nothing'],
   ['stopped guests do not count', where(guest(101, { ...large, ...stopped })), 'nothing'],
   ['an excluded node takes guests', { ...where(guest(101)), config: config({ excluded_nodes: ['pve2', 'pve3'] }) }, 'nothing'],
