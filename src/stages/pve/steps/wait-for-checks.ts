@@ -67,11 +67,14 @@ export async function waitForChecksToPass(
     const next = [...new Set(blocking.map((finding) => finding.next))].join('; ');
     const timeoutMs = Math.max(blockerTimeoutMs, Math.min(longTimeoutMs, getSelfClearingTimeoutMs(blocking)));
     const isSlow = timeoutMs > blockerTimeoutMs;
-    if (wasSlow && !isSlow) sinceMs = clock.elapsed();
-    wasSlow = isSlow;
-    // The deadline moves forward during a long wait, so that a problem that appears afterwards, such as missing memory metrics, still gets
-    // the full `blockerTimeoutMs` to clear.
     if (isSlow) deadlineMs = Math.min(clock.elapsed() + blockerTimeoutMs, beganMs + timeoutMs);
+    else if (wasSlow) {
+      // A problem that appears during a long wait, such as missing memory metrics, gets the full `blockerTimeoutMs` to clear. That time
+      // is counted from this poll, because the previous one may be several minutes old.
+      sinceMs = clock.elapsed();
+      deadlineMs = Math.min(sinceMs, beganMs + longTimeoutMs) + blockerTimeoutMs;
+    }
+    wasSlow = isSlow;
     if (isLastAttempt && cluster !== undefined && clock.elapsed() >= deadlineMs)
       throw new PauseError('check.blocked', {
         what: waitedFor,
