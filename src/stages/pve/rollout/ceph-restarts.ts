@@ -10,7 +10,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
-import type { RestartCephStep } from '../../../model/plan/step.ts';
+import { listPlannedCephRestarts, type RestartCephStep } from '../../../model/plan/step.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { findNodeSkipReason } from '../plan/plan.ts';
@@ -34,8 +34,7 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
     if (step.kind === 'restart-ceph' && status === 'in-flight' && (await mayCephRestartHaveBegun(step, context)))
       await executeStep(step, context);
   const cluster = await waitForStateToPlanFrom([first, ...others], context);
-  const outdated = nodes.flatMap((node) => predictOutdatedCephDaemons(node, cluster, emptyPackageSet));
-  const planned = planCephRestarts(outdated, cluster, context.runtime.config);
+  const planned = planRestartsOnNodes(nodes, cluster, context);
   const skipped = [...planned.skipped];
   if (planned.steps.length > 0) await context.record({ type: 'steps.planned', wave: 'restart-ceph', steps: planned.steps });
   for (const step of planned.steps) {
@@ -51,16 +50,23 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
   }
 }
 
+function planRestartsOnNodes(nodes: readonly string[], cluster: ClusterState, context: RunContext): ReturnType<typeof planCephRestarts> {
+  const outdated = nodes.flatMap((node) => predictOutdatedCephDaemons(node, cluster, emptyPackageSet));
+  return planCephRestarts(outdated, cluster, context.runtime.config);
+}
+
 /**
- * Returns a cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. Ceph must
- * be healthy in it too, because a standby that is briefly away would make its active daemon seem irreplaceable.
+ * Returns a cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. If any
+ * restart is expected, Ceph must be healthy too, because a standby that is briefly away would make its active daemon seem irreplaceable.
  */
 async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], context: RunContext): Promise<ClusterState> {
   const [first] = nodes;
+  const wereRestartsPlanned = context.state().plan?.tracks.some(({ steps }) => listPlannedCephRestarts(steps).length > 0) === true;
+  const needsHealthyCeph = wereRestartsPlanned && context.runtime.config.reboot !== 'never';
   for (;;) {
-    const cluster = await (context.runtime.config.reboot === 'never'
-      ? waitForNodeFacts(first, context)
-      : waitForHealthyCeph(first, context));
+    let cluster = await (needsHealthyCeph ? waitForHealthyCeph(first, context) : waitForNodeFacts(first, context));
+    if (!needsHealthyCeph && planRestartsOnNodes(nodes, cluster, context).steps.length > 0)
+      cluster = await waitForHealthyCeph(first, context);
     const silent = nodes.find((node) => !getNodeOrThrow(cluster, node).host.answered);
     if (silent === undefined && cluster.ceph.known) return cluster;
     await waitForNodeFacts(silent ?? first, context);
