@@ -1,6 +1,6 @@
 /** Decides which hooks apply to a machine, whether a hook's program can be trusted, and what the result of a command means for the run. */
 import type { HookConfig } from '../config/sections/hooks.ts';
-import { hookRetryExitCode, type HookExecution, type HookResult, type HookSubject } from '../model/run/hook.ts';
+import { getHookSubjectId, hookRetryExitCode, type HookExecution, type HookResult, type HookSubject } from '../model/run/hook.ts';
 import type { ResolvedPath } from '../model/resolved-path.ts';
 import { posixQuote } from '../model/text/posix-quote.ts';
 
@@ -41,6 +41,18 @@ export function hasHookConsented(last: HookExecution | undefined, turn: string, 
     last.resumedPauses === resumedPauses &&
     judgeHookResult(last.end.result) === 'proceed'
   );
+}
+
+/**
+ * Returns whether a hook has failed to put another machine back into service, which forbids the disruption of `subject`. A hook often takes
+ * its machine out of a group that can only spare one member. Machines that go down for the same node are disrupted together anyway.
+ *
+ * @param last - The latest execution of either of the hook's commands for the other machine.
+ */
+export function doesFailedHookBlockDisruption(last: HookExecution, subject: HookSubject): boolean {
+  if (last.end === undefined || last.outcome === undefined || last.outcome === 'paused') return false;
+  const isOtherDisruption = last.subject.turn !== subject.turn && getHookSubjectId(last.subject) !== getHookSubjectId(subject);
+  return isOtherDisruption && judgeHookResult(last.end.result) !== 'proceed';
 }
 
 export interface HookProgramProblem {

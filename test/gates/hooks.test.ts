@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { doesHookApply, findHookProgramProblem, hasHookConsented, judgeHookResult } from '../../src/gates/hooks.ts';
+import {
+  doesFailedHookBlockDisruption,
+  doesHookApply,
+  findHookProgramProblem,
+  hasHookConsented,
+  judgeHookResult,
+} from '../../src/gates/hooks.ts';
 import { wholeRunSubject, type HookExecution, type HookResult, type HookSubject } from '../../src/model/run/hook.ts';
 
 const guest = { kind: 'qemu', node: 'pve2' } as const;
@@ -108,3 +114,23 @@ test('refuses a program whose path cannot be followed', () => {
   });
   assert.deepEqual(findHookProgramProblem('/opt/a', { components: [] }), { what: '/opt/a cannot be found (no such path)', fix });
 });
+
+const failedEnd = { result: { kind: 'exited', exitCode: 1 }, output: [], leftovers: [], atMs: 0 } as const;
+const startedAfter = {
+  ...({ hook: 'pool', phase: 'after', command: ['/a'], timeoutMs: 1, number: 1, startedAtMs: 0, resumedPauses: 0 } as const),
+  subject: { kind: 'machine', title: 'nas', name: 'nas', turn: 'nas' },
+} as const;
+const failedAfter: HookExecution = { ...startedAfter, outcome: 'success', end: failedEnd };
+const blockingCases: readonly (readonly [string, HookExecution, boolean])[] = [
+  ['has failed for another machine', failedAfter, true],
+  ['is still not ready', { ...failedAfter, end: { ...failedEnd, result: { kind: 'exited', exitCode: 75 } } }, true],
+  ['has succeeded', { ...failedAfter, end: { ...failedEnd, result: { kind: 'exited', exitCode: 0 } } }, false],
+  ['has not ended', { ...startedAfter, outcome: 'success' }, false],
+  ['has only failed at a pause', { ...failedAfter, outcome: 'paused' }, false],
+  ['has not run since a failed "before"', { ...startedAfter, phase: 'before', end: failedEnd }, false],
+  ['has failed in the same turn', { ...failedAfter, subject: { ...startedAfter.subject, turn: 'pve2' } }, false],
+  ['has failed for the same machine', { ...failedAfter, subject: { ...node, turn: 'nas' } }, false],
+];
+for (const [state, last, expected] of blockingCases)
+  test(`${expected ? 'blocks' : 'allows'} a disruption if the "after" command ${state}`, () =>
+    assert.equal(doesFailedHookBlockDisruption(last, node), expected));

@@ -5,7 +5,13 @@
 import { runQuery } from '../../clients/core/query.ts';
 import { resolvedPathQuery } from '../../clients/linux/namei.ts';
 import type { HookConfig } from '../../config/sections/hooks.ts';
-import { doesHookApply, findHookProgramProblem, hasHookConsented, judgeHookResult } from '../../gates/hooks.ts';
+import {
+  doesFailedHookBlockDisruption,
+  doesHookApply,
+  findHookProgramProblem,
+  hasHookConsented,
+  judgeHookResult,
+} from '../../gates/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import {
   countResumedPauses,
@@ -46,8 +52,10 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext):
     const [before, after] = [buildCall(hook, 'before', subject, settings), buildCall(hook, 'after', subject, settings)];
     const last = findLastHookExecution({ hook, subject }, context);
     const isDue = before !== undefined && !hasHookConsented(last, subject.turn, countResumedPauses(context.state()));
+    const isNewAfter = after !== undefined && !isJournaled(after, context);
+    if (isDue || isNewAfter) hasRun = (await retryFailedAfterHooks(hook, subject, context)) || hasRun;
     if (isDue) await assertProgramTrusted(before, context);
-    if (after !== undefined && !isJournaled(after, context)) {
+    if (isNewAfter) {
       await assertProgramTrusted(after, context);
       await context.record({ type: 'loan.taken', loan: toTemporaryChange(after, context) });
     }
@@ -56,6 +64,27 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext):
     hasRun = true;
   }
   return hasRun;
+}
+
+/**
+ * Repeats, once each, the hook's "after" commands whose failure forbids the disruption of this subject.
+ *
+ * @returns True if a command was run.
+ * @throws PauseError if one of them still fails.
+ */
+async function retryFailedAfterHooks(hook: string, subject: HookSubject, context: RunContext): Promise<boolean> {
+  const failed = listDueAfterCalls(context).flatMap((call) => {
+    const last = call.hook === hook ? findLastHookExecution(call, context) : undefined;
+    return last?.outcome !== undefined && doesFailedHookBlockDisruption(last, subject) ? [{ ...call, outcome: last.outcome }] : [];
+  });
+  for (const call of failed)
+    try {
+      await runAfterHook(call, false, context);
+    } catch (error) {
+      if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
+      throw new PauseError('hook.failed', { ...error.draft, what: `${subject.title} was left running, because ${error.draft.what}` });
+    }
+  return failed.length > 0;
 }
 
 /**
@@ -74,7 +103,8 @@ export async function runAfterHooks(
     const outcome = getOutcome(call.subject);
     if (outcome === undefined || (outcome === 'paused' && !isDueAtPause(call, context))) continue;
     try {
-      await runAfterHook({ ...call, outcome }, context);
+      // A pause is not held up by retries, because the command runs again when the run continues.
+      await runAfterHook({ ...call, outcome }, outcome !== 'paused', context);
     } catch (error) {
       if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
       failures.push(error);
@@ -94,8 +124,8 @@ export async function warnAboutFailedHooks(failures: readonly PauseError[], cont
     });
 }
 
-async function runAfterHook(journaled: HookCall, context: RunContext): Promise<void> {
-  const { hook, subject, outcome } = journaled;
+async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: RunContext): Promise<void> {
+  const { hook, subject } = journaled;
   const { hooks } = context.runtime.config;
   // The current settings take precedence, because the administrator may have corrected the command while the run was paused.
   const settings = Object.hasOwn(hooks, hook) && hooks[hook]?.after !== undefined ? hooks[hook] : undefined;
@@ -104,8 +134,7 @@ async function runAfterHook(journaled: HookCall, context: RunContext): Promise<v
   if (!isJournaled(call, context)) await context.record({ type: 'loan.taken', loan });
   try {
     await assertProgramTrusted(call, context);
-    // A pause is not held up by retries, because the command runs again when the run continues.
-    await runUntilVerdict(call, outcome === 'paused' ? 0 : minutesToMs(settings?.retry_minutes ?? 0), context);
+    await runUntilVerdict(call, mayRetry ? minutesToMs(settings?.retry_minutes ?? 0) : 0, context);
   } catch (error) {
     // Removing a hook from the configuration is how the administrator gets past an "after" command that will never succeed.
     if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
