@@ -2,6 +2,7 @@
 import { formatDuration } from '../text/format.ts';
 import type { TimeInterval } from '../time/active-duration.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
+import { redactLikelySecrets } from '../text/redact.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import type { DisruptedMachine, DisruptionOutcome } from './disruption.ts';
 
@@ -117,16 +118,21 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
 /** Formats a command line with which the administrator can repeat the call in a shell. */
 export function formatHookCommandLine(call: HookCall): string {
   const variables = Object.entries(buildHookEnvironment(call)).map(([name, value]) => `${name}=${posixQuoteAll([value])}`);
-  return [...variables, posixQuoteAll(call.command)].join(' ');
+  return [...variables, formatRedactedCommand(call.command)].join(' ');
 }
 
 /** Describes a planned hook in one line, such as `around pve1, pve2; before: /usr/local/sbin/drain`. */
 export function describePlannedHook({ before, after, subjects }: PlannedHook): string {
   return [
     `around ${subjects.join(', ')}`,
-    ...(before === undefined ? [] : [`before: ${posixQuoteAll(before)}`]),
-    ...(after === undefined ? [] : [`after: ${posixQuoteAll(after)}`]),
+    ...(before === undefined ? [] : [`before: ${formatRedactedCommand(before)}`]),
+    ...(after === undefined ? [] : [`after: ${formatRedactedCommand(after)}`]),
   ].join('; ');
+}
+
+/** Commands are shown to accounts that cannot read the configuration, and an argument may hold a secret such as a ping URL. */
+function formatRedactedCommand(command: readonly string[]): string {
+  return posixQuoteAll(command.map(redactLikelySecrets));
 }
 
 export function countResumedPauses({ pauses }: { readonly pauses: readonly TimeInterval[] }): number {

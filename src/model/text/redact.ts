@@ -10,8 +10,9 @@ const unambiguousPatterns: readonly RegExp[] = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)/g,
   // This matches the credentials in https://user:password@host, where the password may itself contain an @.
   /(?<=:\/\/)[^\s/?#"'\\<>]+(?=@)/g,
-  // Webhooks carry their secret in the path.
-  /(?<=https?:\/\/[^\s/"'\\<>]+\/)(?:api\/webhooks|hooks|services|webhook)\/[^\s"'\\<>]+/g,
+  // Webhooks carry their secret in the path, and so do the ping URLs of healthchecks and Uptime Kuma.
+  /(?<=https?:\/\/[^\s/"'\\<>]+\/)(?:api\/webhooks|hooks|services|webhook|ping|api\/push)\/[^\s"'\\<>]+/g,
+  /(?<=\bhc-ping\.com\/)[^\s"'\\<>]+/g,
   /(?=\S)(?<=\bBearer\s+|\bPVEAPIToken=)[^\s"'\\,;<>]+/g,
 ];
 

@@ -1,0 +1,42 @@
+/** Tests which commands run hooks, and that a ping URL in a hook stays out of everything that proxroll shows. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { threeNodeWorld } from '../../sim/world/presets.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const pingId = '5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278';
+const config = `hooks:
+  a: { for: run, after: [/bin/ping-it, 'https://hc-ping.com/${pingId}'] }
+  b: { for: nodes, before: /bin/ping-it, after: [/bin/ping-it, 'https://hc.example/ping/${pingId}'] }
+`;
+
+function createCluster(): Promise<SimulatedProgram> {
+  const files = { '/bin/ping-it': `#!/bin/sh\necho + curl https://status.example/api/push/${pingId}\nexit 1` };
+  const nodes = { ...threeNodeWorld.nodes, pve1: { ...threeNodeWorld.nodes['pve1'], files } };
+  return SimulatedProgram.make({ world: { ...threeNodeWorld, nodes }, ownNode: 'pve1', config, debug: true });
+}
+
+const countHookCommands = ({ commands }: SimulatedProgram) =>
+  commands.filter(({ command }) => command.argv.includes('/bin/ping-it')).length;
+
+for (const command of ['check', 'plan', 'run --dry-run', 'rehearse'])
+  test(`runs no hook for proxroll ${command}`, async () => {
+    const cluster = await createCluster();
+    const { exit, out, err } = await cluster.calls(command.split(' '));
+    assert.equal(exit, 0, out + err);
+    assert.equal(countHookCommands(cluster), 0);
+  });
+
+test('keeps ping URLs out of the log, the plan, the report and the bundle', async () => {
+  const cluster = await createCluster();
+  const shown: Record<string, string> = { plan: (await cluster.calls(['plan'])).out };
+  assert.equal(await cluster.runs(), 4);
+  assert.notEqual(countHookCommands(cluster), 0);
+  for (const command of ['status', 'loans', 'report', 'report --json', 'bundle latest -o bundle'])
+    shown[command] = (await cluster.calls(command.split(' '))).out;
+  shown['bundle'] = gunzipSync(cluster.written.get('bundle') ?? '').toString();
+  shown['log'] = cluster.log;
+  const leaking = Object.keys(shown).filter((name) => shown[name]?.includes('5bf66975'));
+  assert.deepEqual(leaking, []);
+});
