@@ -77,14 +77,14 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
         ]),
     ...(upToDate === '' && !isEmptyPlan(plan)
       ? []
-      : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? describeEmptyPlan(plan) : upToDate)}.`, width)),
+      : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? chooseEmptyPlanHeadline(plan) : upToDate)}.`, width)),
     ...(moves.length === 0 ? [] : [colourize('bold', 'moves'), ...moves.flatMap((sentence) => wrapWithIndent('  ', sentence, width))]),
     '',
   ].join('\n');
 }
 
 /** A machine that is skipped may have pending updates, so an empty plan is an all-clear only if none is skipped. */
-function describeEmptyPlan({ left }: Plan): string {
+function chooseEmptyPlanHeadline({ left }: Plan): string {
   return left.every(isSkippedAsUpToDate) ? 'nothing to do' : 'nothing is planned';
 }
 
@@ -228,7 +228,7 @@ function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
  * any.
  */
 export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]): string {
-  if (isEmptyPlan(plan)) return describeEmptyPlan(plan);
+  if (isEmptyPlan(plan)) return chooseEmptyPlanHeadline(plan);
   const { tracks, machines = [] } = plan;
   const packages = [...tracks, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
   const reboots = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
