@@ -40,7 +40,7 @@ const keyGroups: readonly (readonly [title: string, keys: readonly string[]])[] 
     ['upgrade', 'upgrade_also', 'allow_removals', 'clean_up', 'reboot', 'reboot_by', 'reboot_by_node', 'new_kernel'],
   ],
   ['Guests', ['guests', 'return_guests', 'backups']],
-  ['Machines', ['machines', 'certificates', 'exporters', 'prometheus']],
+  ['Machines', ['machines', 'certificates', 'exporters', 'prometheus', 'alertmanager']],
   ['Messages', ['receivers', 'announce_runs', 'web_address', 'metrics']],
   ['Limits', ['limits', 'deadlines', 'attempts']],
 ];

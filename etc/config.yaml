@@ -118,6 +118,13 @@
 # (a value in one of several formats)
 #prometheus: none
 
+# Your Alertmanager, such as `http://192.0.2.9:9093`. A run then silences the alerts of each node, guest and
+# machine while it disrupts it. In the long form, `{server: ADDRESS, wait_for: [CephHealthError]}`, no node is
+# patched while one of those alerts fires; `silences` replaces the default matchers, and `token`, `login` and
+# `ca_file` work as they do for `prometheus`. See `docs/notifications.md`.
+# (a value in one of several formats)
+#alertmanager: none
+
 # Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook.
 # `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of
 # each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll

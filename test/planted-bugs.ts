@@ -13,6 +13,7 @@ import type { Ports } from '../src/ports/ports.ts';
 import { getHostShell, type RunContext } from '../src/engine/run-context.ts';
 import type { StepHandler, NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import type { AgentProcessContext } from '../sim/scenario/runner.ts';
+import type { HttpRequest } from '../src/ports/http.ts';
 
 export interface PlantedBug {
   /** The number of the invariant that must catch the bug. */
@@ -71,7 +72,29 @@ function skipHookPhase(phase: 'before' | 'after'): (real: Ports) => Ports {
   };
 }
 
+const silenceScenario = `${threeNodeScenario}alertmanager: 192.0.2.9:9093\nconfig: { alertmanager: 'http://192.0.2.9:9093' }`;
+
+function alterHttpRequests(alter: (request: HttpRequest) => HttpRequest): (real: Ports) => Ports {
+  return (real) => ({ ...real, http: { send: (request) => real.http.send(alter(request)) } });
+}
+
 export const plantedBugs: readonly PlantedBug[] = [
+  {
+    invariant: 32,
+    bug: 'a silence counts as ended although it was never deleted',
+    scenario: silenceScenario,
+    ports: alterHttpRequests((request) =>
+      request.method === 'DELETE' ? { ...request, method: 'GET', url: 'http://192.0.2.9:9093/api/v2/status' } : request,
+    ),
+  },
+  {
+    invariant: 32,
+    bug: 'a silence lasts for years instead of being renewed',
+    scenario: silenceScenario,
+    ports: alterHttpRequests((request) =>
+      request.body === undefined ? request : { ...request, body: request.body.replace(/"endsAt":"\d+/, '"endsAt":"2099') },
+    ),
+  },
   { invariant: 30, bug: 'an "after" hook that never started counts as done', scenario: hookScenario, ports: skipHookPhase('after') },
   { invariant: 31, bug: 'a "before" hook that never started counts as consent', scenario: hookScenario, ports: skipHookPhase('before') },
   {

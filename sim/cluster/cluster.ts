@@ -11,6 +11,7 @@ import type { MigrationWorld } from '../guests/migration.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimPmxcfs } from './pmxcfs.ts';
 import type { SimCommandResult, RunningProcess } from '../hosts/process-types.ts';
+import type { SimAlertmanager } from '../services/alertmanager.ts';
 
 export interface SimCluster extends MigrationWorld {
   readonly name: string;
@@ -23,6 +24,7 @@ export interface SimCluster extends MigrationWorld {
   readonly boot: BootSimulator;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
+  readonly alertmanager: SimAlertmanager | undefined;
   /** The operating systems of all guests, and all machines outside the cluster. */
   readonly allMachines: readonly SimNode[];
   /**

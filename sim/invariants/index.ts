@@ -32,6 +32,7 @@ import {
   checkReportedNodesPatched,
 } from './nodes.ts';
 import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
+import { checkNoSilenceLeft } from './silences.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -72,6 +73,7 @@ export const invariants: readonly Invariant[] = [
   { number: 29, name: 'no node is rebooted while the copy on another node is catching up', findViolation: checkNoRebootDuringResync },
   { number: 30, name: 'every "before" hook that started gets its "after" hook', findViolation: checkAfterHooksRan },
   { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
+  { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
 ];
 
 /** Returns one line for each invariant that was broken. */

@@ -50,7 +50,7 @@ export interface RehearsalRequest {
 /** Builds a copy of the real cluster and plans both. Any decision that differs is added to `missing`. */
 export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
   const omitters = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
-  const config = omitters.reduce((rest, without) => without(rest, real.plan), originalConfig);
+  const config = omitters.reduce<Config>((rest, without) => without(rest, real.plan), { ...originalConfig, alertmanager: 'none' });
   const copied = buildClusterCopy(real.snapshot);
   const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
   const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
@@ -71,7 +71,12 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     config,
     snapshot: simulated.snapshot,
     plan: simulated.plan,
-    missing: [...copy.missing, ...listUnsimulatedHooks(real.plan), ...listCopyDifferences(real, simulated)],
+    missing: [
+      ...copy.missing,
+      ...(originalConfig.alertmanager === 'none' ? [] : ['Alertmanager: no silence is created, and no alert is waited for']),
+      ...listUnsimulatedHooks(real.plan),
+      ...listCopyDifferences(real, simulated),
+    ],
     real,
   };
 }

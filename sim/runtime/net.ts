@@ -49,10 +49,11 @@ export function createSimNet(world: SimCluster): NetworkProbe {
   };
 }
 
-/** Returns a handler for HTTP requests from the agent's node to UniFi controllers, Prometheus and web services inside guests. */
+/** Returns a handler for HTTP requests from the agent's node to UniFi controllers, monitoring servers and web services inside guests. */
 export function createSimHttpRouter(world: SimCluster, ownNode: string): (request: HttpRequest) => HttpResponse | HttpFault | undefined {
   return (request) => {
-    const { hostname, port } = new URL(request.url);
+    const { host: hostAndPort, hostname, port } = new URL(request.url);
+    if (world.alertmanager?.host === hostAndPort) return world.alertmanager.answer(request);
     const controller = world.controllers.find(({ host }) => host === hostname);
     if (controller !== undefined) return controller.reaches(world.node(ownNode)) ? controller.answer(request) : undefined;
     const prometheus = handlePrometheusRequest(request, world);

@@ -4,6 +4,7 @@ import { agentFaultSyntax } from '../faults/agent.ts';
 import { aptFaultSyntax } from '../faults/apt.ts';
 import { callFaultSyntax } from '../faults/call.ts';
 import type { Fault } from '../faults/fault.ts';
+import { alertmanagerFaultSyntax } from '../faults/alertmanager.ts';
 import { cephFaultSyntax } from '../faults/ceph.ts';
 import { guestFaultSyntax } from '../faults/guest.ts';
 import { nodeFaultSyntax } from '../faults/node.ts';
@@ -49,6 +50,7 @@ const syntaxGroups = [
   operatorFaultSyntax,
   callFaultSyntax,
   cephFaultSyntax,
+  alertmanagerFaultSyntax,
 ];
 
 export const scenarioActionSchema = z.union(syntaxGroups.map((group) => z.union(group.map(buildActionSchema))));

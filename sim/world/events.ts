@@ -85,6 +85,8 @@ export type WorldEvent =
   /** The program of a hook starts or ends. Its environment says which hook it is, and what it surrounds. */
   | { readonly type: 'hook.started'; readonly environment: Readonly<Record<string, string>> }
   | { readonly type: 'hook.ended'; readonly environment: Readonly<Record<string, string>>; readonly succeeded: boolean }
+  /** Alertmanager sends a notification about an alert. */
+  | { readonly type: 'alert.notified'; readonly alert: string }
   /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
@@ -233,6 +235,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
     case 'hook.started':
     case 'hook.ended':
       return { subject: 'hook', text: event.type === 'hook.started' ? 'starts' : 'ends', isPrinted: false };
+    case 'alert.notified':
+      return { subject: 'alerts', text: `Alertmanager sends ${event.alert}`, isPrinted: true };
     case 'machine':
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'door':

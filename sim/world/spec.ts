@@ -17,6 +17,8 @@ export interface WorldSpec {
   readonly controllers?: Readonly<Record<string, UnifiControllerSpec>>;
   /** The Prometheus server that scrapes the exporters. */
   readonly prometheus?: PrometheusSpec;
+  /** The address of an Alertmanager, such as `192.0.2.9:9093`. */
+  readonly alertmanager?: string;
   readonly quorum?: QuorumSpec;
   readonly ha?: HaSpec;
   readonly ceph?: CephSpec;

@@ -28,6 +28,7 @@ import { SimStorages } from '../cluster/storages.ts';
 import { hangForever } from '../runtime/store.ts';
 import { SimTasks } from '../cluster/tasks.ts';
 import type { SimTimers } from '../runtime/timers.ts';
+import { SimAlertmanager } from '../services/alertmanager.ts';
 
 /** The programs that each operating system lacks. */
 const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
@@ -69,6 +70,7 @@ export class World {
   readonly boot: BootSimulator;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
+  readonly alertmanager: SimAlertmanager | undefined;
   /** The time at which the simulation started. No scheduled event happens earlier. */
   readonly beganMs: number;
   readonly migrations = new Set<SimMigration>();
@@ -111,6 +113,9 @@ export class World {
     this.boot = new BootSimulator(this);
     this.machines = new SimMachines(this, spec.machines ?? {});
     this.controllers = Object.entries(spec.controllers ?? {}).map(([host, controller]) => new SimUnifiController(this, host, controller));
+    this.alertmanager = spec.alertmanager === undefined ? undefined : new SimAlertmanager(this, spec.alertmanager);
+    this.onNodeDown.add((node) => this.alertmanager?.setNodeDown(node, true));
+    this.onNodeUp.add((node) => this.alertmanager?.setNodeDown(node, false));
     if (this.nodes.some(({ spec: { off } }) => off === true)) this.ha.scheduleRound();
   }
 

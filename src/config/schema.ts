@@ -22,6 +22,7 @@ import {
   vmidKeySchema,
 } from './sections/value-schemas.ts';
 import { hooksSchema } from './sections/hooks.ts';
+import { alertmanagerSchema } from './sections/alertmanager.ts';
 
 /** Accepts a node name. A fully qualified host name is shortened to the part before the first dot. */
 const nodeNameSchema = z
@@ -154,6 +155,7 @@ const keysSchema = z.strictObject({
   hooks: hooksSchema,
   exporters: exportersSchema,
   prometheus: prometheusSchema,
+  alertmanager: alertmanagerSchema,
   receivers: z
     .record(configEntryNameSchema, receiverSchema)
     .default(defaultReceivers)

@@ -13,7 +13,8 @@ import type { NotificationReceiver } from '../model/notifications/receiver.ts';
 import { secretPatterns } from '../model/text/redact.ts';
 import { findTextEncodingProblem } from '../model/text/encoding.ts';
 import type { NginxProxyManagerConfig } from './sections/certificates.ts';
-import { getPrometheusConfig } from './sections/exporters.ts';
+import { getAlertmanagerConfig } from './sections/alertmanager.ts';
+import { getPrometheusConfig, type PrometheusConfig } from './sections/exporters.ts';
 import type { UnifiControllerConfig } from './machine-settings.ts';
 import type { ReceiverConfig, SecretSource } from './sections/receivers.ts';
 import type { Config } from './schema.ts';
@@ -44,7 +45,7 @@ export interface ResolvedSecrets {
   readonly problems: readonly SecretProblem[];
 }
 
-type ConfigWithSecrets = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus'>>;
+type ConfigWithSecrets = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus' | 'alertmanager'>>;
 
 export async function readSecrets(config: ConfigWithSecrets, access: SecretSourceReader): Promise<ResolvedSecrets> {
   const createReader = (...path: readonly string[]) => new SecretReader(path, access);
@@ -58,7 +59,8 @@ export async function readSecrets(config: ConfigWithSecrets, access: SecretSourc
         : [],
     ),
     ...Object.entries(config.certificates ?? {}).map(([name, { npm }]) => readAccount(npm, createReader('certificates', name))),
-    readPrometheus(config, createReader('prometheus')),
+    readAuthorization(getPrometheusConfig({ prometheus: config.prometheus ?? 'none' }), createReader('prometheus')),
+    readAuthorization(getAlertmanagerConfig({ alertmanager: config.alertmanager ?? 'none' }), createReader('alertmanager')),
   ];
   const [receivers, logins] = await Promise.all([Promise.all(receiverReads), Promise.all(loginReads)]);
   const all = [...receivers, ...logins];
@@ -160,8 +162,8 @@ async function readAccount(npm: NginxProxyManagerConfig | undefined, reader: Sec
   return reader.result<PasswordCredentials>({ user: login.user, password, ...trustOption });
 }
 
-async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader: SecretReader) {
-  const settings = getPrometheusConfig({ prometheus });
+/** Reads the credentials for Prometheus or Alertmanager, which have the same settings. */
+async function readAuthorization(settings: PrometheusConfig | undefined, reader: SecretReader) {
   if (settings === undefined) return reader.result<AuthorizationHeaderCredentials>(undefined);
   const { server, token, login, ca_file } = settings;
   const trustOption = await reader.trust(['ca_file'], ca_file, server);

@@ -151,6 +151,7 @@ const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   noout: true,
   'osds-stopped': true,
   hook: true,
+  silence: true,
   proxlb: true,
   rebalance: true,
   'kernel-trial': true,

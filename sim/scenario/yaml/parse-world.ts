@@ -302,6 +302,7 @@ export const worldSchemaShape = {
     .strictObject({ at: z.string(), targets: z.array(z.string()), every: timeSpanSchema.optional() })
     .transform(toSpecFields)
     .optional(),
+  alertmanager: z.string().optional(),
   mappings: z
     .record(z.string(), z.strictObject({ kind: z.enum(['pci', 'usb', 'dir']), nodes: z.array(z.string()), live: z.boolean().optional() }))
     .optional(),

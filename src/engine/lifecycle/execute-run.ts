@@ -26,6 +26,7 @@ import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
+import { endSilences, keepSilencesAlive } from '../alertmanager/silences.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunOutcome =
@@ -95,6 +96,7 @@ export async function executeRun(
     newLockHolder = holder;
     stop.abort();
   });
+  const silenceRenewal = keepSilencesAlive(context, done.signal);
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
@@ -111,7 +113,7 @@ export async function executeRun(
   } finally {
     options.stop.removeEventListener('abort', onStop);
     done.abort();
-    await keepAlive;
+    await Promise.all([keepAlive, silenceRenewal]);
   }
 }
 
@@ -168,6 +170,7 @@ async function endDisruptionsAtPause(context: RunContext): Promise<void> {
     await runHooksAfterRun('paused', context);
   } catch (error) {
     if (!(error instanceof ProcessStoppedError)) throw error;
+    await endSilences(() => 'paused', context);
   }
 }
 

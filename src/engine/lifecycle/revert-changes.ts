@@ -87,7 +87,9 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
       const remaining = context
         .state()
-        .loans.filter((change) => change.kind !== 'hook' && ('node' in change ? change.node : change.home) === step.node);
+        .loans.filter(
+          (change) => change.kind !== 'hook' && change.kind !== 'silence' && ('node' in change ? change.node : change.home) === step.node,
+        );
       const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'proxroll was asked to stop';
       await context.record({
         type: 'warned',

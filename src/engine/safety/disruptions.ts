@@ -11,6 +11,7 @@ import type { GuestFacts } from '../../model/guests/guest.ts';
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { PauseError } from '../../model/run/pause.ts';
+import { beginSilences, endSilences } from '../alertmanager/silences.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
@@ -23,12 +24,14 @@ const guestNameTimeoutMs = 60_000;
 const guestNamePollMs = 5000;
 
 /** Returns whether anything is configured that reacts to disruptions. If not, they cost no query. */
-function areDisruptionsObserved({ hooks }: Config): boolean {
-  return Object.values(hooks).some((hook) => hook.for !== 'run');
+function areDisruptionsObserved({ hooks, alertmanager }: Config): boolean {
+  return alertmanager !== 'none' || Object.values(hooks).some((hook) => hook.for !== 'run');
 }
 
 /** @returns True if the run may have waited for a long time. */
-function onDisruptionBegins(machine: DisruptedMachine, context: RunContext): Promise<boolean> {
+async function onDisruptionBegins(machine: DisruptedMachine, context: RunContext): Promise<boolean> {
+  // A hook that drains the machine can already cause alerts.
+  await beginSilences(machine, context);
   return runBeforeHooks(machine, context);
 }
 
@@ -36,11 +39,13 @@ function onDisruptionBegins(machine: DisruptedMachine, context: RunContext): Pro
  * @param getOutcome - Returns how a turn ended, or `undefined` if its disruptions go on.
  * @returns The reasons why the run should not continue.
  */
-function onDisruptionsEnd(
+async function onDisruptionsEnd(
   getOutcome: (turn: string) => DisruptionOutcome | undefined,
   context: RunContext,
 ): Promise<readonly PauseError[]> {
-  return runAfterHooks((subject) => (subject.kind === 'run' ? undefined : getOutcome(subject.turn)), context);
+  const failures = await runAfterHooks((subject) => (subject.kind === 'run' ? undefined : getOutcome(subject.turn)), context);
+  await endSilences(getOutcome, context);
+  return failures;
 }
 
 /**

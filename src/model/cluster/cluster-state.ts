@@ -7,6 +7,7 @@ import type { BackupListing } from '../guests/backup.ts';
 import type { GuestFacts } from '../guests/guest.ts';
 import type { NodeFacts, TaskFacts } from './node.ts';
 import type { QueryResult } from '../query-result.ts';
+import type { AlertmanagerFacts } from '../run/silence.ts';
 
 export interface ClusterState {
   readonly takenAtMs: number;
@@ -39,6 +40,8 @@ export interface ClusterState {
   readonly migrationNetwork?: string;
   /** The `max_workers` setting in datacenter.cfg, which limits how many guests a node migrates at once. */
   readonly maxWorkers?: number;
+  /** This is only read before a run starts, and only if an Alertmanager is configured. */
+  readonly alertmanager?: QueryResult<AlertmanagerFacts>;
   /** The holder of the cluster-wide lock, which may be this run. */
   readonly lock: QueryResult<'free' | ClusterLockHolder>;
 }

@@ -6,6 +6,7 @@ import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
 import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall } from './hook.ts';
+import type { DesiredSilence } from './silence.ts';
 
 interface NodeChangeBase<K extends string> {
   readonly kind: K;
@@ -25,7 +26,19 @@ export interface PendingAfterHook extends NodeChangeBase<'hook'> {
   readonly call: HookCall;
 }
 
+/**
+ * The alerts of the machine `subject` are silenced in the Alertmanager at `server`, while the machine `turn` is patched. `node` is the node
+ * that runs proxroll.
+ */
+export interface SilenceChange extends NodeChangeBase<'silence'> {
+  readonly subject: string;
+  readonly turn: string;
+  readonly server: string;
+  readonly silences: readonly DesiredSilence[];
+}
+
 export type TemporaryChange =
+  | SilenceChange
   | PendingAfterHook
   | NodeChangeBase<'ha-maintenance' | 'proxlb'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
@@ -181,6 +194,11 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ call }) => `${formatHookTitle(call)} is due`,
     byHand: ({ node, call }) => `on ${node}: ${formatHookCommandLine({ outcome: 'failed', ...call })}`,
   },
+  silence: {
+    name: ({ subject }) => `silence for ${subject}`,
+    text: ({ subject }) => `the alerts of ${subject} are silenced`,
+    byHand: ({ server }) => `wait for the silence to expire, or expire it at ${server}/#/silences`,
+  },
   'ha-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
     text: ({ title, home }) => `${title} was moved away from ${home} by the HA manager`,
@@ -197,6 +215,7 @@ function getFormatters(change: TemporaryChange): ChangeFormatters<TemporaryChang
 /** Returns the id that identifies the change in the journal, the log and the report. */
 export function getTemporaryChangeId(change: TemporaryChange): string {
   if (change.kind === 'rebalance') return 'rebalance/cluster';
+  if (change.kind === 'silence') return `silence/${change.turn}/${change.subject}`;
   if (change.kind === 'hook') return `hook/${change.call.hook}/${getHookSubjectId(change.call.subject)}`;
   return 'vmid' in change ? `guest/${change.vmid}` : `${change.kind}/${change.node}`;
 }

@@ -88,6 +88,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     fix: 'Wait for the task to finish, or stop it. A run in progress waits automatically, for at most `deadlines.drain`.',
     more: 'Console sessions are ignored. Tasks on nodes that are not being patched only cause a warning.',
   },
+  alerts: {
+    means:
+      'An alert in `alertmanager.wait_for` is firing, or Alertmanager cannot confirm that none is. Without `wait_for`, an unreachable Alertmanager is only a warning.',
+    fix: 'Fix the cause of the alert, silence it in Alertmanager, or remove it from `alertmanager.wait_for`. If Alertmanager is unreachable, start it or correct `alertmanager`.',
+    more: 'Alertmanager forgets all alerts when it restarts, so its answer only counts once it has been running for three minutes.',
+  },
   proxlb: {
     means: "ProxLB or the HA manager's automatic rebalancing would move guests during the run.",
     fix: 'Set `deactivate_proxlb: true` or `deactivate_rebalance: true` to have proxroll disable the load balancer during the run and enable it again afterwards.',

@@ -5,6 +5,7 @@
 import type { Config } from '../../../config/schema.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { checkAlertmanager } from './cluster/alerts.ts';
 import { checkBackups } from './guests/backups.ts';
 import { checkRebootDue, checkBootLoader, checkBootStateIsReadable, checkNodeWillBoot, checkNewKernelFallback } from './nodes/boot.ts';
 import { checkCeph } from './cluster/ceph.ts';
@@ -51,6 +52,7 @@ export const preflightChecks = [
   ['storages', checkStorages],
   ['storage-servers', checkStorageOutagesDuringReboot],
   ['tasks', checkRunningTasks],
+  ['alerts', checkAlertmanager],
   ['proxlb', checkGuestLoadBalancersInactive],
   ['leftovers', checkLeftoverSystemdUnits],
   ['services', checkEssentialNodeServices],

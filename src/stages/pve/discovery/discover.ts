@@ -24,6 +24,9 @@ import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
 import { noVotes, observeQuorum, listMemberHosts, buildMembership, addQdeviceGuest, buildNodeFacts } from './membership.ts';
 import { tryRead } from './try-read.ts';
 import { withVmMemorySetting } from '../../../model/guests/guest.ts';
+import { getAlertmanagerConfig } from '../../../config/sections/alertmanager.ts';
+import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -31,19 +34,25 @@ import { withVmMemorySetting } from '../../../model/guests/guest.ts';
  * @param previous An earlier cluster state of the same run. Its expensive results are reused.
  * @throws ShellError, CommandFailedError or UnparsableOutputError if the local cluster file system does not respond.
  */
-export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>, previous?: ClusterState): Promise<ClusterState> {
+export async function discoverCluster(
+  runtime: Pick<Runtime, 'ports' | 'config' | 'logins'>,
+  previous?: ClusterState,
+): Promise<ClusterState> {
   const { shell, clock } = runtime.ports;
   const members = await readClusterMembers({ shell, host: { name: 'this node', own: true } });
   const local: HostShell = { shell, host: { name: members.ownNode, own: true } };
   // If a node's own task list was unreadable last time, the slow cluster-wide list is probably needed again, so it is read in parallel.
   const needsTaskList = previous?.nodes.some(({ host }) => getReportedTasks(host) === undefined) ?? false;
-  const [{ quorum, configured }, view, tasks, ceph, lock, nodes] = await Promise.all([
+  // An Alertmanager that does not respond must not slow down every poll of a run.
+  const alertNames = previous === undefined ? getAlertmanagerConfig(runtime.config)?.wait_for : undefined;
+  const [{ quorum, configured }, view, tasks, ceph, lock, nodes, alertmanager] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
     readGuestAndHaState(local, clock.now()),
     needsTaskList ? tryRead(() => readClusterTasks(local)) : undefined,
     readCephFacts(local),
     tryQuery(local, clusterLockHolderQuery),
     Promise.all(listMemberHosts(members).map((host) => collectNodeFacts({ shell, host }, runtime.config, runtime.ports))),
+    alertNames && readAlertmanagerFacts(alertNames, runtime),
   ]);
   const reachable = listMemberHosts(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
   const [guests, hosts, running, servers] = await Promise.all([
@@ -67,6 +76,7 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
     tasks: running,
     ceph: await completeCephFacts(ceph, hosts, local),
     lock,
+    ...omitUndefined({ alertmanager }),
   };
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(state, runtime, previous), runtime);
 }

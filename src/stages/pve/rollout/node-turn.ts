@@ -38,6 +38,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
+import { waitForAlertsToClear } from './wait-for-alerts.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -120,11 +121,21 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
   return true;
 }
 
+/** Either wait can take hours, so the checks are repeated until Alertmanager has no objection right after them. */
+async function waitForChecksAndAlerts(node: string, context: RunContext): Promise<ClusterState> {
+  const { config, ports } = context.runtime;
+  for (let beganMs: number | undefined; ;) {
+    const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
+    beganMs ??= ports.clock.elapsed();
+    if (!(await waitForAlertsToClear(node, beganMs, context))) return cluster;
+  }
+}
+
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
   await assertEnoughTimeToPatchNode(node, context);
   await syncReplicasBeforeDrain(node, context);
-  const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
+  const cluster = await waitForChecksAndAlerts(node, context);
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertEnoughTimeToPatchNode(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);

@@ -1,0 +1,67 @@
+/** Decides whether the alerts in `alertmanager.wait_for` allow a node to be patched. */
+import type { AlertmanagerConfig } from '../config/sections/alertmanager.ts';
+import type { QueryResult } from '../model/query-result.ts';
+import type { Finding } from '../model/run/finding.ts';
+import { silenceAuthor, type AlertmanagerFacts, type FiringAlert, type StoredSilence } from '../model/run/silence.ts';
+import { formatShortList } from '../model/text/format.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
+
+/** Alertmanager forgets all alerts when it restarts. With its default intervals, Prometheus sends them again within two minutes. */
+const alertResendMs = 180_000;
+const maxAlertTitleLength = 200;
+
+/**
+ * Returns the titles of the named alerts that fire. An alert that a person has silenced does not count, but one that is only inhibited or
+ * hidden by proxroll does.
+ */
+export function listBlockingAlerts(
+  names: readonly string[],
+  alerts: readonly FiringAlert[],
+  silences: readonly StoredSilence[],
+): readonly string[] {
+  const foreignIds = new Set(silences.filter(({ createdBy }) => createdBy !== silenceAuthor).map(({ id }) => id));
+  const titles = alerts
+    .filter(({ labels, silencedBy }) => names.some((name) => name === labels['alertname']) && !silencedBy.some((id) => foreignIds.has(id)))
+    .map(({ labels: { alertname, instance } }) => `${alertname}${instance === undefined ? '' : ` (${instance})`}`);
+  return [...new Set(titles.map((title) => toSingleLine(title, maxAlertTitleLength)))].sort();
+}
+
+/** Returns the reason why no node may be patched now, a warning if only silences are affected, or `undefined` if all is well. */
+export function judgeAlertmanager(
+  { wait_for: names }: Pick<AlertmanagerConfig, 'wait_for'>,
+  facts: QueryResult<AlertmanagerFacts>,
+): Omit<Finding, 'check'> | undefined {
+  const subject = 'cluster';
+  if (!facts.known) {
+    const fix = 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check';
+    const seen = facts.why;
+    return names.length === 0
+      ? { severity: 'warning', subject, what: 'Alertmanager cannot be queried, so alerts may not be silenced', seen, next: fix }
+      : {
+          severity: 'blocker',
+          subject,
+          what: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
+          seen,
+          next: `${fix}; or remove alertmanager.wait_for`,
+        };
+  }
+  const { blockingAlerts, uptimeMs } = facts.value;
+  if (blockingAlerts.length > 0)
+    return {
+      severity: 'blocker',
+      subject,
+      what: `${blockingAlerts.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(blockingAlerts)}`,
+      seen: 'alertmanager.wait_for allows no node to be patched meanwhile',
+      next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
+      passes: true,
+    };
+  if (names.length === 0 || uptimeMs >= alertResendMs) return undefined;
+  return {
+    severity: 'blocker',
+    subject,
+    what: 'Alertmanager has just started and may not know all firing alerts yet',
+    seen: 'it has been running for less than 3 min',
+    next: 'wait until Prometheus has sent its alerts again',
+    passes: true,
+  };
+}

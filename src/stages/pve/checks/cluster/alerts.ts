@@ -1,0 +1,12 @@
+/** Checks Alertmanager before a run starts. During the run, `rollout/wait-for-alerts.ts` asks it again before each node. */
+import { getAlertmanagerConfig } from '../../../../config/sections/alertmanager.ts';
+import { judgeAlertmanager } from '../../../../gates/alerts.ts';
+import type { PreflightCheck } from '../check-context.ts';
+
+export const checkAlertmanager: PreflightCheck = ({ cluster, config, scope, checkedNodes }) => {
+  const settings = getAlertmanagerConfig(config);
+  if (settings === undefined || cluster.alertmanager === undefined || scope.when !== 'start') return [];
+  if (checkedNodes.length > 0) return judgeAlertmanager(settings, cluster.alertmanager) ?? [];
+  // Alerts only hold back nodes, but a run without nodes still creates silences.
+  return cluster.alertmanager.known ? [] : (judgeAlertmanager({ wait_for: [] }, cluster.alertmanager) ?? []);
+};

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { judgeAlertmanager, listBlockingAlerts } from '../../src/gates/alerts.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+
+const alert = (labels: Record<string, string>, ...silencedBy: string[]) => ({ labels, silencedBy, startedAtMs: 0 });
+const silences = [
+  { id: 'ours', createdBy: 'proxroll', comment: '', startsAt: '' },
+  { id: 'theirs', createdBy: 'alice', comment: '', startsAt: '' },
+];
+
+for (const [title, alerts, expected] of [
+  ['ignores alerts with other names', [alert({ alertname: 'DownSoon' }), alert({})], []],
+  ['counts an alert that only proxroll has silenced', [alert({ alertname: 'Down' }, 'ours')], ['Down']],
+  ['counts an alert whose silence has just ended', [alert({ alertname: 'Down' }, 'gone')], ['Down']],
+  ['ignores an alert that a person has silenced', [alert({ alertname: 'Down' }, 'ours', 'theirs')], []],
+  [
+    'lists each alert once, sorted and on one line',
+    [alert({ alertname: 'Full', instance: 'a\nb' }), alert({ alertname: 'Down' }), alert({ alertname: 'Down', job: 'x' })],
+    ['Down', 'Full (a b)'],
+  ],
+] as const)
+  test(title, () => assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, silences), expected));
+
+const gate = { wait_for: ['Down'] };
+const facts = (uptimeMs: number, ...blockingAlerts: string[]) => knownValue({ uptimeMs, blockingAlerts });
+
+test('only warns about an unreachable Alertmanager if no alerts are waited for', () => {
+  assert.deepEqual(judgeAlertmanager({ wait_for: [] }, unknownValue('refused')), {
+    severity: 'warning',
+    subject: 'cluster',
+    what: 'Alertmanager cannot be queried, so alerts may not be silenced',
+    seen: 'refused',
+    next: 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check',
+  });
+  assert.equal(judgeAlertmanager({ wait_for: [] }, facts(0)), undefined);
+});
+
+test('blocks if Alertmanager is unreachable and alerts are waited for', () => {
+  assert.deepEqual(judgeAlertmanager(gate, unknownValue('refused')), {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
+    seen: 'refused',
+    next: 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check; or remove alertmanager.wait_for',
+  });
+});
+
+test('blocks while alerts fire', () => {
+  assert.deepEqual(judgeAlertmanager(gate, facts(0, 'Down')), {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: 'an alert is firing: Down',
+    seen: 'alertmanager.wait_for allows no node to be patched meanwhile',
+    next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
+    passes: true,
+  });
+  assert.equal(judgeAlertmanager(gate, facts(900_000, 'Down', 'Full'))?.what, 'alerts are firing: Down and Full');
+});
+
+test('trusts an empty list only three minutes after Alertmanager has started', () => {
+  assert.deepEqual(judgeAlertmanager(gate, facts(179_999)), {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: 'Alertmanager has just started and may not know all firing alerts yet',
+    seen: 'it has been running for less than 3 min',
+    next: 'wait until Prometheus has sent its alerts again',
+    passes: true,
+  });
+  assert.equal(judgeAlertmanager(gate, facts(180_000)), undefined);
+});
