@@ -97,7 +97,6 @@ export async function connect(
     logins: loaded.logins,
     sessions: new Map(),
     ...(globals.renew === true ? { renew: true } : {}),
-    ...omitUndefined({ previewAcceptedIds: globals.accept }),
     version,
     stages: patchRunStages,
     onBug: createUnexpectedErrorLogger(log),

@@ -79,10 +79,7 @@ function formatConfigOption(problems: readonly ConfigProblem[]): string {
 }
 
 const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: string, next: string]>> = {
-  unreachable: [
-    'cannot be reached over ssh',
-    'check that it is up, that sshd listens on the configured port, and that no firewall blocks this node',
-  ],
+  unreachable: ['cannot be reached over ssh', 'check that it is up, and that no firewall blocks its ssh port (ssh_port for a node)'],
   'host-key': [
     'presents an ssh host key that the cluster does not know',
     'if the node was reinstalled, run pvecm updatecerts on it; otherwise find out which machine answers at its address',

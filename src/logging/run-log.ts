@@ -57,7 +57,15 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
   if (!debug && isRedundantLogEvent(event)) return [];
   const settings = event.type === 'run.began' || event.type === 'run.resumed' ? event.settings : undefined;
   const line = debug ? formatRunEvent(event, state) : formatPlainRunEvent(event, state);
-  return [line, ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
+  return [line, ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))]), ...formatNewAcceptances(event)];
+}
+
+/** An event lists all acceptances of the run, and those that it adds share the latest time. */
+function formatNewAcceptances(event: RunEvent): readonly RunLogLine[] {
+  const accepted = 'accepted' in event ? (event.accepted ?? []) : [];
+  return accepted
+    .filter(({ atMs }) => atMs === accepted.at(-1)?.atMs)
+    .map((finding) => warning(toSingleLine(`accepted${formatCaller(finding)}: ${finding.what} (${finding.id})`)));
 }
 
 /** Formats one event without step ids. */

@@ -77,7 +77,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     [
       'proxroll: pve2 cannot be reached over ssh',
       '    seen: cannot reach pve2: no route to host',
-      '    next: check that it is up, that sshd is running, and that no firewall blocks this node',
+      '    next: check that it is up, and that no firewall blocks its ssh port (ssh_port for a node)',
     ],
   ],
   [

@@ -43,6 +43,8 @@ import { patchRunStages } from '../../src/stages/index.ts';
 import { administrator, type Acl } from '../web/fake-proxmox-login.ts';
 import { unusedPageHooks } from './fake-environment.ts';
 import { createFakePageLogin } from './page-login.ts';
+import { getNodeSshPort } from '../../src/config/node-settings.ts';
+import type { RunEvent } from '../../src/model/run/event.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';
 
@@ -95,6 +97,8 @@ export class SimulatedProgram {
   readonly status: string[] = [];
   /** Called for every notification that is sent to a receiver. */
   onTold: (receiver: string, message: NotificationMessage) => void = () => undefined;
+  /** Called for every event that the service writes to its journal. */
+  onRunEvent: (event: RunEvent) => void = () => undefined;
   /** Turns off redaction, so that a test can show that leaks are detected. */
   forgetful = false;
   /** Names the user who types commands on the local node. */
@@ -148,6 +152,10 @@ export class SimulatedProgram {
     return this.#config;
   }
 
+  set config(text: string) {
+    this.#config = text;
+  }
+
   /** Simulates `systemctl start proxroll`, and waits until the run ends or needs the operator. */
   async runs(argv?: readonly string[]): Promise<ExitCode> {
     const agent = this.#start(argv);
@@ -177,6 +185,7 @@ export class SimulatedProgram {
       disk: this.disk,
       http: this.http,
       hooks,
+      getSshPort: (node) => this.#getSshPort(node),
       main: async (ports) => {
         const exit = await this.#program(this.#setting.debug === true ? ['--debug', ...argv] : argv, ports, {
           caller: this.startedByTimer ? 'the timer' : undefined,
@@ -201,7 +210,7 @@ export class SimulatedProgram {
     let [out, err] = ['', ''];
     const { world, clock } = this;
     const hooks = [this.#counting(), ...(this.#setting.hooks ?? []), this.#systemd()];
-    const shell = createSimShell(world, { ownNode: this.#setting.ownNode, hooks });
+    const shell = createSimShell(world, { ownNode: this.#setting.ownNode, hooks, getSshPort: (node) => this.#getSshPort(node) });
     const ports: Ports = { shell, http: this.http, net: createSimNet(world), store: this.disk.open(), clock, random: world.random };
     const to = { out: (text: string) => (out += text), err: (text: string) => (err += text), caller: this.caller };
     const exit = await this.#driven(this.#program(argv, ports, to, person, page));
@@ -226,7 +235,7 @@ export class SimulatedProgram {
       before: ({ commands: [{ argv } = { argv: [] }] }) => {
         if (argv.join(' ') === 'systemctl start proxroll.service') {
           const request = /^PROXROLL_ARGS=(.*)$/m.exec(this.disk.files.get('request.env') ?? '')?.[1] ?? '';
-          this.#carried = this.#start(['run', '--service', ...request.split(' ').filter((option) => option === '--now')]);
+          this.#carried = this.#start(['run', '--service', ...listForwardedOptions(request)]);
           return answer('');
         }
         if (argv[0] === 'busctl' && this.nextStartMs !== undefined) return answer(`t ${this.nextStartMs * 1000}\n`);
@@ -248,6 +257,11 @@ export class SimulatedProgram {
         await new Promise((resolve) => setTimeout(resolve, 2));
       }
     }
+  }
+
+  #getSshPort(node: string): number {
+    const loaded = parseConfigText(this.#config, configFile);
+    return 'config' in loaded ? getNodeSshPort(loaded.config, node) : 22;
   }
 
   #counting(): ShellHooks {
@@ -315,6 +329,7 @@ export class SimulatedProgram {
         getStopSignal: () => new AbortController().signal,
         setServiceStatus: (text) => void this.status.push(redact(text)),
         listener: combineRunListeners([
+          { ...combineRunListeners([]), onEvent: ({ event }) => this.onRunEvent(event) },
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
           createNotificationListener(notifies, clock, host, site.config.web_address),
         ]),
@@ -358,6 +373,11 @@ export class SimulatedProgram {
     };
     return runCli(argv, environment);
   }
+}
+
+/** Picks the options of the run request that the simulated service is started with. */
+function listForwardedOptions(request: string): readonly string[] {
+  return request.split(' ').filter((word, index, words) => word === '--now' || word === '--accept' || words[index - 1] === '--accept');
 }
 
 function stream(write: (text: string) => void): NodeJS.WriteStream {

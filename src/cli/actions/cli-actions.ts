@@ -49,7 +49,8 @@ import { executeRunInProcess } from './run-in-process.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
-  const runtime = globals.stages === undefined ? fullRuntime : limitToNamedStages(fullRuntime, globals.stages);
+  const selected = globals.stages === undefined ? fullRuntime : limitToNamedStages(fullRuntime, globals.stages);
+  const runtime = { ...selected, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
   const { store, shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
   /** Holds the id of the run that this process cancelled. The id is kept because the run may end before it can be looked up again. */

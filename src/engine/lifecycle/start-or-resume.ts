@@ -176,15 +176,16 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
     if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
     const settings = listChangedSettings(runtime.config);
     const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
+    const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
     await journal.record({
       type: 'run.resumed',
       node: first.ownNode,
       bootId: getNodeBootId(first, first.ownNode),
       version: runtime.version,
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
-      ...(unfinished.phase === 'paused' || startsIgnoringWindows ? omitUndefined({ by: options.by }) : {}),
+      ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
-      ...omitUndefined({ accepted: collectAcceptancesAtResume(runtime, options, unfinished, first) }),
+      ...omitUndefined({ accepted }),
     });
     return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
   });

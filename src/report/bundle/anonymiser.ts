@@ -231,10 +231,11 @@ function cleanValue(value: unknown, clean: (text: string) => string, placeholder
   if (typeof value !== 'object' || value === null) return value;
   const isGuest = 'vmid' in value && 'kind' in value;
   const isRunEvent = 'type' in value && String(value.type).startsWith('run.');
+  const isAcceptance = key === 'accepted';
   const cleanField = (name: string, item: unknown): unknown => {
     if (typeof item !== 'string') return cleanValue(item, clean, placeholders, name);
     if (isGuest && name === 'name') return placeholders.replace('guest name', item);
-    if (name !== 'user' && !(isRunEvent && name === 'by')) return cleanValue(item, clean, placeholders, name);
+    if (name !== 'user' && !((isRunEvent || isAcceptance) && name === 'by')) return cleanValue(item, clean, placeholders, name);
     const [login = '', ...origin] = item.split(' from ');
     return [login === '' || isBuiltInLoginName(login) ? login : placeholders.replace('login', login), ...origin.map(clean)].join(' from ');
   };

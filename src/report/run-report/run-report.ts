@@ -74,6 +74,8 @@ export interface RunReport {
   readonly incomplete?: true;
   readonly findings: readonly Finding[];
   readonly warnings: RunState['warnings'];
+  /** The findings that were accepted with `--accept`. The field is missing if there are none. */
+  readonly accepted?: NonNullable<RunState['accepted']>;
   readonly loans: readonly TemporaryChangeRecord[];
   /** The hook commands that were run, with their output. The list is missing if there were none. */
   readonly hooks?: readonly HookExecution[];
@@ -186,6 +188,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     ...(hasRunFailuresOrHealthProblems(state) ? { incomplete: true as const } : {}),
     findings: state.findings,
     warnings: state.warnings,
+    ...omitUndefined({ accepted: state.accepted }),
     loans: changes,
     ...(state.hooks.length === 0 ? {} : { hooks: state.hooks }),
     shares: computeRunTimeBreakdown(state, spans),

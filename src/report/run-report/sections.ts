@@ -4,7 +4,7 @@ import { compareNamesIgnoringCase } from '../../model/text/compare-names.ts';
 import { formatUnexpectedGuestState, formatOldQemuNotice, formatUnreachableNode } from '../../model/guests/final-guest-state.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { fastRebootLabels } from '../../model/plan/step.ts';
-import { formatRoundedMinutes, formatTimeOfDay } from '../terminal/time-format.ts';
+import { formatDateTime, formatRoundedMinutes, formatTimeOfDay } from '../terminal/time-format.ts';
 import { groupSimilarFindings, sortFindingsBySeverity } from '../plan/findings.ts';
 import { formatGuestInterruption, formatGuestHistoryEntry, formatGuestLocation } from './guest-history.ts';
 import { capitalizeSentence } from '../terminal/text-layout.ts';
@@ -100,6 +100,7 @@ export function buildReportSections(report: RunReport): readonly ReportSection[]
     { id: 'packages', title: 'Packages', tables: groupByPackageSet(report.nodes).map(buildPackagesTable) },
     buildRebootsSection(report),
     buildGuestsSection(report),
+    ...(report.accepted === undefined ? [] : [buildAcceptedSection(report.accepted)]),
     buildFindingsSection(report),
     ...(report.hooks === undefined ? [] : [buildHooksSection(report.hooks)]),
     buildChangesSection(report),
@@ -277,6 +278,16 @@ function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
     tables: omitIfEmpty({ caption: 'What happened to each guest', summary, isFolded: rows.length > maxUnfoldedRows, columns, rows }),
     empty: 'No guest was moved or stopped.',
   };
+}
+
+function buildAcceptedSection(accepted: NonNullable<RunReport['accepted']>): ReportSection {
+  const rows = accepted.map(({ id, what, by, atMs }): readonly ReportCell[] => [
+    [{ text: id, as: 'code' }],
+    what,
+    `${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}`,
+  ]);
+  const columns: ReportTable['columns'] = [{ title: 'Id' }, { title: 'Finding', kind: 'long' }, { title: 'Accepted' }];
+  return { id: 'accepted', title: 'Accepted findings', tables: [{ caption: 'Findings that were accepted for this run', columns, rows }] };
 }
 
 function buildFindingsSection({ findings, warnings }: RunReport): ReportSection {

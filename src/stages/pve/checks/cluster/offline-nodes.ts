@@ -26,18 +26,21 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
   const offline = { subject: name, what: `${name} is offline`, seen: 'corosync on the local node does not list that node as a member' };
   if (verdict === 'tolerated')
     return { ...offline, severity: 'warning', next: 'no action needed if it is meant to be off; it is listed in excluded_nodes' };
-  const start = `start ${name} and wait until it is back; only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
+  const start = `start ${name} and wait until it is back`;
+  const remove = `only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
+  const next = `${start}; ${remove}`;
   if (verdict === 'votes-overridden')
-    return { ...offline, severity: 'blocker', seen: `${offline.seen}, and the expected votes have been lowered`, next: start };
+    return { ...offline, severity: 'blocker', seen: `${offline.seen}, and the expected votes have been lowered`, next };
   // A node that fails during a run was not switched off on purpose, so excluding it is only suggested at the start.
   if (verdict !== 'not-excluded' || context.scope.when !== 'start' || !keepsQuorumDuringReboots(context))
-    return { ...offline, severity: 'blocker', next: start };
+    return { ...offline, severity: 'blocker', next };
   const offlineNames = context.cluster.nodes.filter(({ online }) => !online).map((other) => other.name);
   const fixes = [
     { how: start },
     isSetInConfigFile(context.config, ['excluded_nodes'])
       ? { how: `if it is meant to be off, add ${name} to excluded_nodes` }
       : { how: 'if it is meant to be off, continue without it', lines: [`excluded_nodes: [${offlineNames.join(', ')}]`] },
+    { how: remove },
   ];
   return { ...offline, severity: 'blocker', next: formatSuggestedFixes(fixes), fixes };
 }

@@ -106,7 +106,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         what: describeZfsPoolProblem(node, pool),
         seen: [seen, status].filter((part) => part !== '').join('; '),
-        next: `on ${node}: zpool status -v ${name}; ${advice}`,
+        next: `on ${node}: zpool status -v ${name}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, add ${node} to excluded_nodes`,
       };
     default:
       return condition satisfies never;
