@@ -50,7 +50,8 @@
 #   Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because
 #   VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the
 #   guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the
-#   rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh:
+#   rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update` is
+#   a shell command that updates the application in the guest in every run, such as `pihole -up`. `ssh:
 #   USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}
@@ -73,8 +74,8 @@
 # Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora,
 # Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is
 # reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this
-# cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths`
-# work as they do for guests and nodes. See `docs/machines.md`.
+# cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and
+# `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.
 # (mapping to a value in one of several formats)
 #machines: {}
 
@@ -387,6 +388,10 @@
 #   Timeout for `apt-get dist-upgrade`, in minutes.
 #   (whole number, 1 to 1440)
 #  upgrade: 120
+
+#   Time after which the `update` command of a guest or machine is stopped and counts as failed, in minutes.
+#   (whole number, 1 to 1440)
+#  update: 20
 
 #   Timeout for a node to reboot and respond again, in minutes.
 #   (whole number, 1 to 1440)

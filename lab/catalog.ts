@@ -32,6 +32,11 @@ export const proofCatalog = {
     summary: 'patches real Debian guests while proxroll is killed repeatedly',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
   },
+  'update-commands': {
+    usage: 'DEB',
+    summary: 'update commands that succeed, break a service and hang in real Debian guests',
+    variants: [['trixie']],
+  },
   systems: { usage: 'DEB', summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf", variants: [['trixie']] },
   'patched-guests': { usage: 'DEB', summary: 'three nodes and their guests, patched in one run', variants: bothSuites },
   handover: {

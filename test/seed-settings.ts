@@ -4,7 +4,16 @@
  */
 import type { SeededRandom, RandomStream } from '../sim/runtime/random.ts';
 import type { SeedWorld } from './seed-world.ts';
-import type { UnifiDeviceSpec, GuestSpec, OsSpec, MachineSpec, NodeSpec, PackageSpec, ClientWorkSpec } from '../sim/world/spec.ts';
+import type {
+  UnifiDeviceSpec,
+  GuestSpec,
+  OsSpec,
+  MachineSpec,
+  NodeSpec,
+  PackageSpec,
+  ClientWorkSpec,
+  UpdateCommandSpec,
+} from '../sim/world/spec.ts';
 
 interface Setting {
   /** The probability that a suitable world gets this setting. */
@@ -173,6 +182,26 @@ const settings: Readonly<Record<string, Setting>> = {
       const { patch = {}, ...others } = drawn.config['guests'] as { readonly patch?: Readonly<Record<string, unknown>> };
       const rest = Object.fromEntries(Object.entries(patch).filter(([vmid]) => vmid !== pbs?.[0]));
       return withConfig({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
+    },
+  },
+  'update commands': {
+    chance: 0.25,
+    suits: ({ config }) => Object.keys(getPatchedGuests(config)).length > 0,
+    set: (drawn, stream) => {
+      const behaviours: readonly UpdateCommandSpec[] = [
+        {},
+        {},
+        { breaks: ['cron.service'] },
+        { exitCode: 1 },
+        { exitCode: 114 },
+        { forMs: 7_200_000 },
+      ];
+      const changed = withGuests(drawn, (guest) =>
+        guest.inside === undefined ? guest : { ...guest, inside: { ...guest.inside, updateCommand: stream.pick(behaviours) } },
+      );
+      const entries = Object.entries(getPatchedGuests(drawn.config));
+      const patch = Object.fromEntries(entries.map(([vmid, entry]) => [vmid, stream.chance(0.6) ? { ...entry, update: 'update' } : entry]));
+      return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
     },
   },
   // A NAS runs in a VM. The guests that use its storage may be shut down, because otherwise the run would just be refused.
@@ -491,6 +520,10 @@ function drawDevices(stream: RandomStream): Readonly<Record<string, UnifiDeviceS
     return [mac, spec];
   });
   return Object.fromEntries(specs);
+}
+
+function getPatchedGuests(config: SeedWorld['config']): Readonly<Record<string, object>> {
+  return (config['guests'] as { readonly patch?: Readonly<Record<string, object>> }).patch ?? {};
 }
 
 function withGuests(drawn: SeedWorld, change: (guest: GuestSpec) => GuestSpec): SeedWorld {

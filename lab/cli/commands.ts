@@ -13,6 +13,7 @@ import { proveMachines } from '../machines/prove.ts';
 import { provePage } from '../page/prove.ts';
 import { proveSystems } from '../patching/other-systems.ts';
 import { provePatching } from '../patching/prove.ts';
+import { proveUpdateCommands } from '../patching/update-commands.ts';
 import { proveHandover, provePatchedGuests } from '../patching/with-nodes.ts';
 import { proveQuickBoots } from '../quick-boot/prove.ts';
 import { proveRehearsal } from '../nodes/prove-rehearsal.ts';
@@ -32,6 +33,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   ceph: proveCeph,
   machines: proveMachines,
   patching: provePatching,
+  'update-commands': proveUpdateCommands,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,
   handover: proveHandover,

@@ -14,6 +14,7 @@ import type {
   PveMajor,
   RepositorySpec,
   OsName,
+  UpdateCommandSpec,
 } from '../world/spec.ts';
 import type { SimTlsServer } from '../services/tls/certificates.ts';
 
@@ -43,6 +44,7 @@ export class SimNode {
   /** Names that the host's openssl adds to every signing request. */
   extraCsrNames: readonly string[] = [];
   readonly jobs = new Map<string, { log: string; exitCode?: number }>();
+  updateCommand: UpdateCommandSpec = {};
   /** The unit names of the running services. */
   services: readonly string[] = defaultDebianServices;
   /** The services that start at boot, whether or not they are running now. */
@@ -229,6 +231,7 @@ export function createPlainHost(
     services = [],
     failing = [],
     hanging = [],
+    updateCommand = {},
     losesServices: _,
     hangsOnceUpgraded: __,
     answersAfterMs: ___,
@@ -252,6 +255,7 @@ export function createPlainHost(
   machine.system = system;
   machine.containers = containers;
   machine.startedByHand = startedByHand;
+  machine.updateCommand = updateCommand;
   const serving = { product, settings, changedByUpgrade: changesSettings, renamesLinks, alsoAt, oldSamba };
   Object.assign(machine.serving, serving);
   if (product !== undefined) machine.files.set(productMarkerFiles[product], '');

@@ -4,12 +4,14 @@ import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { packageGlobToRegExp } from '../../src/model/packages/package-set.ts';
 import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import { defaultKernelByPveMajor, type SimNode } from '../hosts/node.ts';
+import { checkUpdateCommandsRunOnce } from './update-commands.ts';
 import { findFirstViolation, wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
 
 export function checkConfigRespected(history: RunHistory): string | undefined {
   return (
     checkExcludedNodesUntouched(history) ??
     checkUnlistedGuestsUntouched(history) ??
+    checkUpdateCommandsRunOnce(history) ??
     checkRebootNeverRespected(history) ??
     checkOnlyAllowedRemovals(history) ??
     checkParallelMoveLimit(history) ??

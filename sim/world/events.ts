@@ -90,6 +90,7 @@ export type WorldEvent =
   /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
+  | { readonly type: 'update-command'; readonly machine: string; readonly job: string; readonly command: string }
   | { readonly type: 'door'; readonly machine: string; readonly door: string; readonly open: boolean }
   /** A client's work was interrupted because the machine went down. */
   | { readonly type: 'cut-off'; readonly machine: string; readonly what: string; readonly why: string }
@@ -239,6 +240,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: 'alerts', text: `Alertmanager sends ${event.alert}`, isPrinted: true };
     case 'machine':
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
+    case 'update-command':
+      return { subject: event.machine, text: `runs its update command: ${event.command}`, isPrinted: true };
     case 'door':
       return { subject: event.machine, text: `${event.door} ${event.open ? 'is open again' : 'is closed'}`, isPrinted: true };
     case 'cut-off':

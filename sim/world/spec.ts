@@ -210,6 +210,8 @@ export interface OsSpec extends Pick<
   readonly hanging?: readonly string[];
   /** Services that fail to start when the system restarts after an upgrade. */
   readonly losesServices?: readonly string[];
+  /** What the machine's `update` command does. By default it succeeds after a minute. */
+  readonly updateCommand?: UpdateCommandSpec;
   /** The time from the start of the guest until it accepts connections. */
   readonly answersAfterMs?: number;
   /** The kernel hangs at the first boot after a package was installed. */
@@ -232,6 +234,15 @@ export interface OsSpec extends Pick<
   readonly authority?: CertificateAuthoritySpec;
   readonly tls?: TlsServerSpec;
   readonly manager?: ProxyManagerSpec;
+}
+
+export interface UpdateCommandSpec {
+  /** How long the command runs unless it is stopped. */
+  readonly forMs?: number;
+  readonly exitCode?: number;
+  readonly prints?: readonly string[];
+  /** Services that fail with the new version of the application. */
+  readonly breaks?: readonly string[];
 }
 
 /** A certificate authority whose files belong to one user of the machine. */

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { pluralize } from '../model/text/format.ts';
+import { redactLikelySecrets } from '../model/text/redact.ts';
 import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { formatScheduledStart, parseSchedule } from '../model/time/schedule.ts';
 import { listConfigKeys, isYamlMapping, getValueAtPath } from './schema-keys.ts';
@@ -62,9 +63,20 @@ export function listChangedSettings(config: Config): readonly string[] {
   return listSettings(config)
     .filter(({ isChanged }) => isChanged)
     .map(({ path, value }) => {
-      const text = path[0] === 'receivers' ? formatReceivers(config.receivers) : formatInlineYaml(value);
+      const text = path[0] === 'receivers' ? formatReceivers(config.receivers) : formatInlineYaml(redactUpdateCommands(value));
       return `${path.join('.')}: ${text.length <= maxValueLength ? text : `${text.slice(0, maxValueLength - 1)}…`}`;
     });
+}
+
+/** The `update` command of a guest or machine is free text, so it may contain a secret. */
+function redactUpdateCommands(value: unknown): unknown {
+  if (!isYamlMapping(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [
+      key,
+      key === 'update' && typeof item === 'string' ? redactLikelySecrets(item) : redactUpdateCommands(item),
+    ]),
+  );
 }
 
 function formatReceivers(receivers: Config['receivers']): string {

@@ -106,7 +106,7 @@ const keysSchema = z.strictObject({
         .record(vmidKeySchema, guestPatchSchema)
         .default({})
         .describe(
-          'Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh: USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.',
+          'Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update` is a shell command that updates the application in the guest in every run, such as `pihole -up`. `ssh: USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.',
         ),
       patch_tags: z
         .array(tagSchema)
@@ -132,7 +132,7 @@ const keysSchema = z.strictObject({
     .record(machineNameSchema, machineSchema)
     .default({})
     .describe(
-      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
+      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
     ),
   backups: z
     .strictObject({
@@ -394,6 +394,7 @@ const keysSchema = z.strictObject({
         'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)',
       ),
       upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
+      update: minutesKey(20, 'Time after which the `update` command of a guest or machine is stopped and counts as failed'),
       reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
       run: minutesKey(1440, 'Time after which a run does not begin work on another node (pauses are not counted)'),
       rejoin: minutesKey(

@@ -4,6 +4,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { explainStalePackageLists } from '../model/inventory/status.ts';
 import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import type { Finding } from '../model/run/finding.ts';
 import { listInventoryTargets } from './targets.ts';
 
@@ -14,12 +15,15 @@ interface PlanWithFindings {
 }
 
 /**
- * Checks the package lists of the machines that the plan skips for lack of updates. If they are stale, the plan gives that as the reason
- * and a warning is added. The plan's digest does not change, because it does not cover the reasons.
+ * Checks the package lists of the machines for which the plan found no updates. If they are stale, a warning is added, and the plan gives
+ * that as the reason for skipping a machine. The plan's digest does not change, because it does not cover the reasons.
  */
 export async function flagStalePackageLists({ ports, config }: Runtime, planned: PlanWithFindings): Promise<PlanWithFindings> {
   const { snapshot, plan, findings } = planned;
-  const withoutUpdates = new Set(plan.left.filter(isSkippedAsUpToDate).map(({ subject }) => subject));
+  const withoutUpdates = new Set([
+    ...plan.left.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
+    ...(plan.machines ?? []).filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine)).map(({ node }) => node),
+  ]);
   if (withoutUpdates.size === 0) return planned;
   const checked = await Promise.all(
     listInventoryTargets(snapshot, config).map(async (target) => {

@@ -32,7 +32,7 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   const guestTitles = new Set(guests.map(formatGuestTitle));
   const toTarget = (row: InventoryRow, machine: MachineToPatch): InventoryTarget => ({
     kind: 'machine',
-    row,
+    row: machine.settings.update === undefined ? row : { ...row, hasUpdateCommand: true },
     machine,
     host: getMachineConnectionTarget(machine, cluster, config),
   });

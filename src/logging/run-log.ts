@@ -4,7 +4,7 @@
  */
 import type { GuestHealthBaseline } from '../model/run/health.ts';
 import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/guests/final-guest-state.ts';
-import type { GuestOperation, JournalEntry, RunEvent, StepGroupId } from '../model/run/event.ts';
+import { ranOnlyUpdateCommand, type GuestOperation, type JournalEntry, type RunEvent, type StepGroupId } from '../model/run/event.ts';
 import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { getStepKindWithoutStage, listPlannedCephRestarts, type Step } from '../model/plan/step.ts';
 import { describeEmptyPlan, type Plan } from '../model/plan/plan.ts';
@@ -149,14 +149,12 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'run.paused':
       return { level: 'err', text: describePause(event, event.step) };
     case 'run.finished': {
-      const patched =
-        event.patched.length === 0
-          ? state.nodesDone.some(({ hasOutdatedCeph }) => hasOutdatedCeph === true)
-            ? 'no node is fully patched'
-            : 'nothing was patched'
-          : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
       const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
-      const results = [patched, ...summarizeCveResults(event.cves), ...formatGuestDowntimes(state)].join('; ');
+      const results = [
+        ...describePatchedMachines(event.patched, state),
+        ...summarizeCveResults(event.cves),
+        ...formatGuestDowntimes(state),
+      ].join('; ');
       const text = `run finished: ${results}${formatRemainingMachineWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
       // logged.
@@ -317,4 +315,15 @@ export function formatFullRunLog(entries: readonly JournalEntry[], debug = false
         .join('');
     })
     .join('');
+}
+
+function describePatchedMachines(machines: readonly string[], { nodesDone, rebootOnly }: RunState): readonly string[] {
+  if (machines.length === 0)
+    return [nodesDone.some(({ hasOutdatedCeph }) => hasOutdatedCeph === true) ? 'no node is fully patched' : 'nothing was patched'];
+  const commandOnly = nodesDone.filter(ranOnlyUpdateCommand).map(({ node }) => node);
+  const patched = machines.filter((machine) => !commandOnly.includes(machine));
+  return [
+    ...(patched.length === 0 ? [] : [`${rebootOnly === undefined ? 'patched' : 'rebooted'} ${patched.join(', ')}`]),
+    ...(commandOnly.length === 0 ? [] : [`ran the update command of ${commandOnly.join(', ')}`]),
+  ];
 }

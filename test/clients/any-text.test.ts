@@ -87,6 +87,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     'predictedInterfaceNamesQuery detachedJobLogQuery detachedJobStateQuery proxrollServiceLogQuery waitForUnitQuery newUnitLogLinesQuery unitLogQuery unitStateQuery',
     () => ['one', 20],
   ),
+  updateJobStateQuery: () => ['one'],
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
   ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
   glusterBricksQuery: () => ['gv0'],

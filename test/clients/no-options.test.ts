@@ -27,6 +27,7 @@ import { armKernelTrial } from '../../src/stages/pve/clients/boot/kernel-trial.t
 import { omvApplyModulesArgv } from '../../src/stages/machines/clients/openmediavault.ts';
 import * as guestTool from '../../src/clients/proxmox/guests/qm-pct.ts';
 import * as plainJob from '../../src/stages/os-patching/clients/detached-job.ts';
+import { startUpdateJobCommand, updateJobStateQuery } from '../../src/stages/os-patching/clients/update-job.ts';
 import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
 import { glusterBricksQuery } from '../../src/stages/pve/clients/redundancy/glusterfs.ts';
 import { scheduleReplicationNow } from '../../src/stages/pve/clients/replication.ts';
@@ -127,6 +128,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   detachedJobLogQuery: [plainJob.detachedJobLogQuery],
   detachedJobStateQuery: [plainJob.detachedJobStateQuery],
   startDetachedJobCommand: [(word) => plainJob.startDetachedJobCommand(word, ['true'])],
+  startUpdateJobCommand: [(word) => startUpdateJobCommand({ run: word, command: 'true', timeoutS: 1 })],
+  updateJobStateQuery: [updateJobStateQuery],
   migrationPreconditionsQuery: [(word) => migrationPreconditionsQuery(word, 'qemu', 101)],
   pveshGetCommand: [pveshGetCommand],
   liveMigrationArgv: [(word) => guestTool.liveMigrationArgv(101, word, true)],

@@ -5,6 +5,7 @@
 import type { SimGuest } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { captureSystemState } from '../../hosts/system-state.ts';
+import { isApplicationHalfUpdated } from '../services/update-job.ts';
 import { runAsGuestTask, findLocalGuestOrFail, failIfGuestActionRefused, type GuestCommandArgs } from './guest-command.ts';
 
 type Kind = SimGuest['kind'];
@@ -87,7 +88,7 @@ export async function simulateSnapshotRollback(
 
 /** Returns whether the guest's services, containers and packages were all healthy when it last ran. */
 function isGuestHealthy({ inside, hangs, spec, failsToStart }: SimGuest): boolean {
-  if (inside === undefined || hangs || failsToStart) return false;
+  if (inside === undefined || hangs || failsToStart || isApplicationHalfUpdated(inside)) return false;
   const { services, enabledServices, startedByHand, containers = [], apt } = inside;
   const restarted = (spec.inside?.containers ?? []).filter((name) => !startedByHand.includes(name));
   const isDpkgHealthy = apt.states.size === 0 && !apt.interrupted;

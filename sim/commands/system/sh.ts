@@ -18,6 +18,7 @@ import { simulateCephCommand } from '../storage/ceph.ts';
 import { simulateHaManagerCommand } from '../cluster/ha-manager.ts';
 import { simulateJournalctl } from './journalctl.ts';
 import { simulatedKeyScripts } from '../services/openssl.ts';
+import { simulatedUpdateJobScripts } from '../services/update-job.ts';
 import { simulatePct } from '../guests/pct.ts';
 import { simulateQm } from '../guests/qm.ts';
 import { simulateSystemctl } from './systemctl.ts';
@@ -35,6 +36,8 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   const [, flag, script, , awaited = '', run = '', ha, noout] = process.argv;
   const keyScript = simulatedKeyScripts.get(script ?? '');
   if (flag === '-c' && keyScript !== undefined) return keyScript(process);
+  const updateJobScript = simulatedUpdateJobScripts.get(script ?? '');
+  if (flag === '-c' && updateJobScript !== undefined) return updateJobScript(process);
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && script === snapshotRepairScripts['remove-and-start'])
     return unlockGuestAndRun(process, (tool, vmid, name) => [

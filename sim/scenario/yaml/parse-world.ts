@@ -142,6 +142,15 @@ const osSchema = nodeSchema
     failing: z.array(z.string()).optional(),
     hanging: z.array(z.string()).optional(),
     'loses-services': z.array(z.string()).optional(),
+    'update-command': z
+      .strictObject({
+        for: timeSpanSchema.optional(),
+        'exit-code': z.int().min(0).max(255).optional(),
+        prints: z.array(z.string()).optional(),
+        breaks: z.array(z.string()).optional(),
+      })
+      .transform(toSpecFields)
+      .optional(),
     'hangs-once-upgraded': z.boolean().optional(),
     'answers-after': timeSpanSchema.optional(),
     product: z.enum(['pbs', 'omv']).optional(),

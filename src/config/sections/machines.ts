@@ -22,11 +22,17 @@ const serviceCheckSchema = z
     (text) => parseServiceCheck(text) !== undefined,
     'must be an address such as http://:3000/api/health, tcp://:5432 or dns:///example.org',
   );
+const updateCommandSchema = z
+  .string('must be a shell command, such as pihole -up')
+  .refine((text) => text.trim() !== '', 'must be a shell command, such as pihole -up')
+  .refine((text) => text.length <= 4000, 'is longer than 4000 characters: put it into a script on the machine, and name that script here')
+  .refine((text) => !/[^\P{Cc}\n\t]/u.test(text), 'must not contain control characters');
 const commonKeys = {
   checks: z.array(serviceCheckSchema).default([]),
   snapshot: z.union([z.boolean(), z.literal('keep')], { error: 'must be true, false or keep' }).default(false),
   upgrade: z.enum(['full', 'security']).optional(),
   reboot: z.enum(['when-needed', 'never']).optional(),
+  update: updateCommandSchema.optional(),
   hold_paths: holdPathsSchema.optional(),
 };
 

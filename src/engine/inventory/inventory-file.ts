@@ -66,6 +66,7 @@ const rowSchema = z.object({
   readError: text.exactOptional(),
   lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
+  hasUpdateCommand: z.literal(true).exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: z.array(z.number()),
 });

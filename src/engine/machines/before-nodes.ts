@@ -7,6 +7,7 @@
  */
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
@@ -123,6 +124,9 @@ function hasStep({ steps }: MachinePlan, name: string): boolean {
   return steps.some(({ kind }) => getStepKindWithoutStage(kind) === name);
 }
 
-function listUpdates({ set }: MachinePlan): readonly string[] {
-  return set?.changes.map(({ name, to }) => `${name}=${to}`) ?? [];
+/** Guests with the same `update` command may get the same new version, so the command counts as one of their updates. */
+function listUpdates(machinePlan: MachinePlan): readonly string[] {
+  const packages = machinePlan.set?.changes.map(({ name, to }) => `${name}=${to}`) ?? [];
+  const command = findPlannedUpdateCommand(machinePlan);
+  return command === undefined ? packages : [...packages, command.sha256];
 }

@@ -4,6 +4,7 @@
  */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { getStepKindWithoutStage, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
 import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from './before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
@@ -11,6 +12,7 @@ import { pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.t
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
+import { listRemainingWorkNotes } from './remaining-work.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
 import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
 import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
@@ -182,7 +184,10 @@ async function runTurn(
   await runSteps(rest, restarts, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = rest.some(isRestart);
-  const left = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
+  const restartNotes = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
+  const remainingWork = listRemainingWorkNotes(node, context.state());
+  const ranUpdateCommand = findPlannedUpdateCommand(machinePlan) !== undefined && remainingWork.length === 0;
+  const left = [...remainingWork, ...restartNotes];
   const hookFailures = await endMachineDisruptions(node, 'success', context);
   await context.record({
     type: 'node.done',
@@ -190,6 +195,7 @@ async function runTurn(
     stage: stage.name,
     packages: set?.changes.length ?? 0,
     rebooted,
+    ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
     left: [...hookFailures, ...left],
     ...(hookFailures.length === 0 ? {} : { failed: true }),
   });

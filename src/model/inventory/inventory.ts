@@ -34,6 +34,8 @@ export interface InventoryRow {
   readonly lastPatchedAtMs?: number;
   /** Why the next run will skip the machine. It is missing if the next run will include it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
+  /** True if every run also runs the machine's `update` command. The row says nothing about the application that it updates. */
+  readonly hasUpdateCommand?: true;
   readonly cveFixes: readonly CveFix[];
 }
 

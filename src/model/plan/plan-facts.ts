@@ -93,6 +93,7 @@ function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFa
     ...(device === undefined ? [] : listDeviceFacts(device, gets)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
     ...steps.flatMap(listDependantFacts),
+    ...steps.flatMap(listUpdateCommandFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),
   ];
 }
@@ -101,6 +102,11 @@ function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFa
 function listDependantFacts({ kind, dependants = [] }: MachineStep): readonly MachineFact[] {
   if (getStepKindWithoutStage(kind) !== 'shut-guests') return [];
   return [...dependants].sort((a, b) => a.vmid - b.vmid).map(({ title }) => ({ data: ['dependant', title], what: `shuts down ${title}` }));
+}
+
+function listUpdateCommandFacts({ updateCommand }: MachineStep): readonly MachineFact[] {
+  if (updateCommand === undefined) return [];
+  return [{ data: ['update-command', updateCommand.sha256], what: `runs the update command ${updateCommand.summary}` }];
 }
 
 function createStepsFact(kinds: readonly string[]): MachineFact {

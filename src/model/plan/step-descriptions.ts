@@ -12,6 +12,7 @@ const activitiesWithReason: Readonly<Record<string, string>> = {
   upgrade: 'installing updates',
   'apk-upgrade': 'installing updates',
   'dnf-upgrade': 'installing updates',
+  'update-app': 'running its update command',
   'try-kernel': 'preparing a trial boot',
   'guard-on': 'setting the reboot alert',
   reboot: 'rebooting',

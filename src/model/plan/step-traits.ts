@@ -3,7 +3,7 @@ import type { NodeStepKind } from './step.ts';
 
 export interface StepKindProperties {
   /** The keys in the `deadlines` section of the configuration whose values are added up to give the step's timeout. */
-  readonly deadlineKeys: readonly ('refresh' | 'fetch' | 'maintenance' | 'drain' | 'guest' | 'upgrade' | 'reboot' | 'rejoin')[];
+  readonly deadlineKeys: readonly ('refresh' | 'fetch' | 'maintenance' | 'drain' | 'guest' | 'upgrade' | 'update' | 'reboot' | 'rejoin')[];
   /** The key of the `attempts` setting that limits retries of the step. */
   readonly attempts: 'refresh' | 'fetch' | 'upgrade' | 'reboot' | 'other';
   /** If true, the run pauses when the node is unreachable for longer than `deadlines.rejoin`. */

@@ -128,6 +128,16 @@ export interface MachineStep extends StepBase {
   readonly isVoting?: boolean;
   /** The guests whose disks are stored on this machine. They are shut down while the machine is patched. */
   readonly dependants?: readonly StorageDependentGuest[];
+  readonly updateCommand?: PlannedUpdateCommand;
+  /** The machine's package manager. It is set on the step of an `update` command, because that plan may have no upgrade step. */
+  readonly packageManager?: 'apt' | 'dnf' | 'apk';
+}
+
+/** Identifies an `update` command. The command itself is read from the configuration, because it may contain a secret. */
+export interface PlannedUpdateCommand {
+  readonly sha256: string;
+  /** The beginning of the command without secrets, for display. */
+  readonly summary: string;
 }
 
 export interface NetworkDeviceRef {

@@ -147,6 +147,8 @@ export type RunEvent =
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
+      /** True if the machine's `update` command exited with 0. That does not show whether it changed anything. */
+      readonly ranUpdateCommand?: true;
       /** True if the node could not be drained, so the run skipped it and continued. */
       readonly givenUp?: true;
       /** True if patching failed. It is only set for machines that are not cluster nodes. */
@@ -167,6 +169,8 @@ export type RunEvent =
       readonly stays?: string;
       /** The text of an earlier warning that no longer applies. */
       readonly takesBack?: string;
+      /** True if the warning describes work that was left undone on the machine, so that the machine's result lists it too. */
+      readonly isRemainingWork?: true;
     }
   /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {
@@ -279,4 +283,9 @@ export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEve
 /** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
 export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
   return upToDate === true ? [] : left.filter((why) => !isSkippedAsUpToDate({ why }));
+}
+
+/** Returns true if an `update` command was the only work on the machine, in which case it is unknown whether anything was patched. */
+export function ranOnlyUpdateCommand(done: Pick<RunEventPayload<'node.done'>, 'ranUpdateCommand' | 'packages' | 'rebooted'>): boolean {
+  return done.ranUpdateCommand === true && done.packages === 0 && !done.rebooted;
 }

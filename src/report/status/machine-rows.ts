@@ -116,6 +116,7 @@ function getRowStatus(
 export function wasMachineSkippedOrFailed(turn: Omit<MachinePatchOutcome, 'atMs'>): boolean {
   const { packages, rebooted, failed, restartedCephDaemons = 0 } = turn;
   if (failed) return true;
+  if (turn.ranUpdateCommand === true) return false;
   return packages + restartedCephDaemons === 0 && !rebooted && listRemainingMachineWork(turn).length > 0;
 }
 

@@ -5,7 +5,7 @@ import { pluralize, formatDuration, formatList } from '../../model/text/format.t
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { describePauseWaitCondition, getPauseCodeProperties } from '../../model/run/pause.ts';
-import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
@@ -190,6 +190,7 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
   );
   const getVerb = (row: MachineStatusRow) => {
     if (row.done?.hasOutdatedCeph === true) return 'partly patched (Ceph runs old code)';
+    if (row.done !== undefined && ranOnlyUpdateCommand(row.done)) return 'checked after the update command';
     return rebootOnly !== undefined && row.done?.rebooted === true && row.stage === undefined ? 'rebooted' : getStageWording(row)[1];
   };
   return [...new Set(changed.map(getVerb))].map((word) => `${formatMachineCounts(changed.filter((row) => getVerb(row) === word))} ${word}`);
@@ -243,6 +244,7 @@ const stepLabels: Readonly<Record<string, string>> = {
   quiet: 'wait until idle',
   close: 'take offline',
   open: 'bring online',
+  'update-app': 'update command',
   prove: 'verify',
   tidy: 'clean up',
   calm: 'wait for the network',

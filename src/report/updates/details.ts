@@ -60,6 +60,7 @@ function listFacts({ row, counts, whyUnknown, needsRestart, isOutOfSupport }: As
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
     ['last patched', lastPatchedAtMs === undefined ? 'not by proxroll' : formatDateTime(lastPatchedAtMs)],
     ['next run', skipReason === undefined ? 'includes it' : `skips it: ${skipReason.why}`],
+    ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
     ['fix', skipReason?.fix ?? ''],
   ];
 }

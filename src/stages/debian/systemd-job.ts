@@ -220,7 +220,7 @@ async function appendLiveLog({ host }: HostShell, unit: string, context: RunCont
 const maxMachineNameLength = 100;
 
 /** Returns a file name that is easy to type, such as `upgrade-pve2.log` or `upgrade-ct-110-dns1.log`. */
-export function buildMachineLogFileName(what: 'upgrade' | 'repair' | 'journal', machine: string): `${string}.log` {
+export function buildMachineLogFileName(what: 'upgrade' | 'update' | 'repair' | 'journal', machine: string): `${string}.log` {
   const part = machine.replaceAll(/[^A-Za-z0-9.-]+/g, '-').slice(0, maxMachineNameLength);
   return `${what}-${part.replace(/-$/, '')}.log`;
 }

@@ -28,6 +28,7 @@ const steps = {
   upgrade: wrapStepWithStorageServerOffline(common.upgrade),
   'dnf-upgrade': wrapStepWithStorageServerOffline(common['dnf-upgrade']),
   'apk-upgrade': wrapStepWithStorageServerOffline(common['apk-upgrade']),
+  'update-app': wrapStepWithStorageServerOffline(common['update-app']),
   restart: wrapStepWithStorageServerOffline(withInterfaceNameCheck(common.restart)),
   quiet: waitForIdleStorageServerHandler,
   close: takeStorageServerOfflineHandler,

@@ -12,6 +12,7 @@ import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.t
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
+import { planUpdateCommand } from '../../model/plan/update-command.ts';
 import { formatSkippedUpdates } from '../../model/cves/security-selection.ts';
 
 /**
@@ -92,6 +93,7 @@ type StepWord =
   | 'precheck'
   | 'fetch'
   | 'snapshot'
+  | 'update-app'
   | 'agent'
   | 'agent-device'
   | 'restart'
@@ -138,7 +140,7 @@ export interface StageSpecificPatchStep {
   readonly dependants?: readonly StorageDependentGuest[];
 }
 
-/** Plans the steps that patch one machine. Returns `undefined` if the machine has no updates to install and needs no restart. */
+/** Plans the steps that patch one machine. Returns `undefined` if it has no updates to install, no `update` command and needs no restart. */
 export function planMachinePatching(
   stage: string,
   machine: MachineToPatch,
@@ -164,11 +166,14 @@ export function planMachinePatching(
   const isLeftToHa = isHaManagedContainer(machine) && due.length > 0;
   const skipsRestart = isLeftToHa || settings.reboot === 'never';
   const reasons = skipsRestart ? [] : due;
-  if (isEmptyPackageSet(pending) && reasons.length === 0) return undefined;
+  const updateCommand = settings.update === undefined ? undefined : planUpdateCommand(settings.update);
+  const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
+  if (!changesSoftware && reasons.length === 0) return undefined;
   const getsAgent = lacksAgent && reasons.length > 0;
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
+    ...(updateCommand === undefined ? [] : ['what the update command changes is not known beforehand']),
     ...(pending.skipped === undefined ? [] : [formatSkippedUpdates(pending.skipped)]),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),
@@ -188,9 +193,15 @@ export function planMachinePatching(
   };
   const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
   const mayRestart = settings.reboot !== 'never' && !isHaManagedContainer(machine);
-  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && !isEmptyPackageSet(pending);
+  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && changesSoftware;
   const security = countSecurityUpdates(pending);
   const packages = `${pluralize(pending.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
+  const changes = [
+    ...(isEmptyPackageSet(pending) ? [] : [packages]),
+    ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
+  ];
+  // An empty set is kept for the sake of its skipped updates, which the report would otherwise not mention.
+  const hasSet = !isEmptyPackageSet(pending) || (updateCommand !== undefined && pending.skipped !== undefined);
   return {
     stage,
     node,
@@ -207,7 +218,7 @@ export function planMachinePatching(
         ? [step('fetch', 'downloading packages before making any change', { set: pending })]
         : []),
       ...before.map(extraStep),
-      ...(snapshot && !isEmptyPackageSet(pending) ? [step('snapshot', 'taking a snapshot in case the upgrade breaks something')] : []),
+      ...(snapshot && changesSoftware ? [step('snapshot', 'taking a snapshot in case the upgrade breaks something')] : []),
       ...(isEmptyPackageSet(pending)
         ? []
         : [
@@ -216,6 +227,7 @@ export function planMachinePatching(
             }),
           ]),
       ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(extraStep)),
+      ...(updateCommand === undefined ? [] : [step('update-app', updateCommand.summary, { updateCommand, packageManager: tool })]),
       ...(getsAgent
         ? [step('agent', 'installing the guest agent'), step('agent-device', "enabling the guest agent in the VM's options")]
         : []),
@@ -227,7 +239,7 @@ export function planMachinePatching(
       ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
     ],
     gets: [
-      ...(isEmptyPackageSet(pending) ? [] : [packages]),
+      ...changes,
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
       ...(skipsRestart && due.length > 0
         ? [
@@ -235,8 +247,8 @@ export function planMachinePatching(
           ]
         : []),
     ],
-    ...(isLeftToHa ? { getsWithNode: [...(isEmptyPackageSet(pending) ? [] : [packages]), `restart (${due.join('; ')})`] } : {}),
-    ...(isEmptyPackageSet(pending) ? {} : { set: pending }),
+    ...(isLeftToHa ? { getsWithNode: [...changes, `restart (${due.join('; ')})`] } : {}),
+    ...(hasSet ? { set: pending } : {}),
   };
 }
 

@@ -11,7 +11,7 @@ import {
 import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { knownValue } from '../../model/query-result.ts';
-import type { MachineStep } from '../../model/plan/step.ts';
+import { isMachineStep, type MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
@@ -27,7 +27,10 @@ import { listDueRestartReasons } from './plan-machine.ts';
 export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   await refreshMachineConnectionTarget(step, context);
   const hostShell = getHostShell(context, step.node);
-  const nonApt = nonAptDistributions.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
+  const { steps } = context.state();
+  const update = steps.get(getSiblingStepId(step, 'update-app'))?.step;
+  const packageManager = update !== undefined && isMachineStep(update) ? update.packageManager : undefined;
+  const nonApt = nonAptDistributions.find(({ tool }) => tool === packageManager || steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
   const { rebootRequiredBy, changed, kernels } =
     nonApt === undefined ? await readDpkgFacts(hostShell) : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]) };
   return listDueRestartReasons(

@@ -30,10 +30,11 @@ import { buildStoppedGuestJournalEntry } from '../steps/restart.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 
-/** An upgrade that fails with one of these codes has not changed anything in the guest. */
+/** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
 
-const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
+/** These steps change the guest's software. They are listed in the order in which they run. */
+const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'];
 
 /**
  * Plans the recovery after patching has failed in a guest that has a snapshot. The plan either rolls the guest back or only deletes the
@@ -54,11 +55,13 @@ export function planGuestRollback(
     guest,
   });
   const drop = buildStep('drop-snapshot', 'the snapshot is no longer needed');
-  if (upgradeWords.includes(getStepKindWithoutStage(step.kind)) && untouchedPauseCodes.includes(code))
-    return { steps: [drop], undone: `the guest was not changed; next: ${reason.next}` };
   const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
-  const hasUpgradeStarted = upgradeWords.some((word) => getStatus(word) !== 'waiting');
-  const failure = { code, hasUpgradeStarted, isVerified: getStatus('prove') === 'done' };
+  const firstStarted = upgradeWords.find((word) => getStatus(word) !== 'waiting');
+  const failedWord = getStepKindWithoutStage(step.kind);
+  if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))
+    return { steps: [drop], undone: `the guest was not changed; next: ${reason.next}` };
+  const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', node);
+  const failure = { code, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
@@ -68,7 +71,7 @@ export function planGuestRollback(
       buildStep('prove', 'checking that all services are back'),
       drop,
     ],
-    undone: `the guest was rolled back to its snapshot and works again; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
+    undone: `the guest was rolled back to its snapshot and works again; next: see ${logFile} in the run's folder`,
   };
 }
 

@@ -7,6 +7,7 @@ import type { StageSpecificHealthChecks } from '../verification/read-baseline.ts
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
 import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachinePackageListsHandler, upgradeMachineHandler } from './apt.ts';
 import { restartMachineHandler } from './restart.ts';
+import { runUpdateCommandHandler } from './update-command.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
 
@@ -22,6 +23,7 @@ const sharedHandlers = {
   fetch: downloadMachinePackagesHandler,
   snapshot: takeSnapshotHandler,
   upgrade: upgradeMachineHandler,
+  'update-app': runUpdateCommandHandler,
   agent: installGuestAgentHandler,
   'agent-device': enableGuestAgentHandler,
   restart: restartMachineHandler,

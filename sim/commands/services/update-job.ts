@@ -1,0 +1,58 @@
+/** Simulates the scripts that start the administrator's `update` command as a background job and read its state. */
+import { startUpdateJobScript, updateJobStateScript } from '../../../src/stages/os-patching/clients/update-job.ts';
+import type { SimNode } from '../../hosts/node.ts';
+import { SimProcess, type SimProgram } from '../../hosts/process.ts';
+
+export const simulatedUpdateJobScripts: ReadonlyMap<string, SimProgram> = new Map([
+  [startUpdateJobScript, startUpdateJob],
+  [updateJobStateScript, printUpdateJobState],
+]);
+
+/** This file exists from the start of an update until its successful end. It is a file so that a rollback removes it. */
+const halfUpdatedMarker = '/opt/application/half-updated';
+const harmlessExitCodes: readonly number[] = [0, 75, 113, 114];
+
+export function isApplicationHalfUpdated({ files }: SimNode): boolean {
+  return files.has(halfUpdatedMarker);
+}
+
+const supervisorName = 'supervise-update';
+
+/** Returns the folder of the job that is running on the machine, if there is one. */
+function findRunningJob({ processes }: SimNode): string | undefined {
+  return [...processes].find(({ argv }) => argv[0] === supervisorName)?.argv[1];
+}
+
+function startUpdateJob({ world, node, argv }: SimProcess): number {
+  const [, , , , job = '', timeoutS = '', , command = ''] = argv;
+  if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
+  world.log.record({ type: 'update-command', machine: node.name, job, command });
+  void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000);
+  return 0;
+}
+
+/** If the machine goes down meanwhile, the job leaves no result. */
+async function superviseCommand(process: SimProcess, job: string, timeoutMs: number): Promise<void> {
+  const { node } = process;
+  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [] } = node.updateCommand;
+  node.files.set(`${job}/log`, prints.map((line) => `${line}\n`).join(''));
+  node.files.set(halfUpdatedMarker, '');
+  node.processes.add(process);
+  const hasEnded = await process.wait(Math.min(forMs, timeoutMs));
+  node.processes.delete(process);
+  if (!hasEnded) return;
+  node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
+  if (forMs <= timeoutMs && harmlessExitCodes.includes(exitCode)) node.files.delete(halfUpdatedMarker);
+  node.services = node.services.filter((name) => !breaks.includes(name));
+  node.failedUnits = [...new Set([...node.failedUnits, ...breaks])];
+}
+
+function printUpdateJobState(process: SimProcess): number {
+  const { node, argv } = process;
+  const job = argv[4] ?? '';
+  const running = findRunningJob(node);
+  if (!node.files.has(`${job}/log`)) process.out(running === undefined ? 'absent' : 'blocked');
+  else if (running === job) process.out('working');
+  else process.write(`${node.files.get(`${job}/result`) ?? 'interrupted'}\n${node.files.get(`${job}/log`) ?? ''}`);
+  return 0;
+}

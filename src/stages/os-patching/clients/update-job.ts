@@ -1,0 +1,145 @@
+/**
+ * Runs the administrator's `update` command as a background job, with or without systemd. The job keeps its files on disk rather than in
+ * `/run`, so that even after a restart of the machine it is known that the command was started.
+ */
+import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
+import { createUnparsableOutputError, textQuery, type Query } from '../../../clients/core/query.ts';
+import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import type { ShellCommand } from '../../../ports/shell.ts';
+
+/** This folder holds one subfolder, which is named after the latest run. */
+export const updateJobsFolder = '/var/lib/proxroll-update';
+const maxOutputBytes = 65_536;
+const maxLineLength = 500;
+
+/**
+ * Supervises the command. Its arguments are the job's folder, the timeout in seconds and the name of its systemd unit, if it has one.
+ *
+ * - Creating the link `pid` succeeds only once, so a repeated start cannot repeat the command.
+ * - `dd` copies the output without buffering it, and only its end is kept. The reader stays for as long as a daemon holds the pipe open.
+ * - `INVOCATION_ID` is removed because it makes Podman attach new containers to the job's unit.
+ * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
+ */
+const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
+seconds=$2 unit=$3
+: >log; mkfifo pipe || exit 0
+sync . ..
+{
+  while dd bs=4096 count=64 of=new 2>/dev/null && [ -s new ]; do
+    cat log new | tail -c ${maxOutputBytes} >next && mv next log && : >new
+  done
+  cat >/dev/null
+} <pipe &
+reader=$!
+(
+  umask 022; cd /root 2>/dev/null || cd /
+  unset INVOCATION_ID JOURNAL_STREAM LC_ALL
+  export HOME=/root USER=root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive
+  exec setsid sh -e "$1/command"
+) </dev/null >pipe 2>&1 &
+child=$!
+await() { n=$2; while kill -0 "$1" 2>/dev/null; do [ $((n -= 1)) -ge 0 ] || return 1; sleep 1; done; }
+stop() {
+  kill -TERM -$child; await -$child 10; kill -KILL -$child
+  await $reader 2; echo "$1" >result
+  [ -z "$unit" ] || systemctl kill --signal=KILL "$unit"
+  exit 0
+}
+trap 'stop interrupted' TERM
+await $child "$seconds" || stop timed-out
+wait $child; echo "exited $?" >result
+trap - TERM; await $reader 2; exit 0`;
+
+/** A process ID may have been reused, so a job counts as running only if that process's command line names the job's folder. */
+const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000' ' ' 2>/dev/null <"/proc/$pid/cmdline" | grep -qF "$1/supervise"; }`;
+
+/**
+ * Starts the supervisor, unless this run's job was started before or another run's job is still running. Its arguments are the job's
+ * folder, the timeout in seconds, the supervisor's script and the command. Both are passed on as files, because systemd would expand the
+ * dollar signs in a command line.
+ */
+export const startUpdateJobScript = `${isRunningFunction}
+umask 077; job=$1 unit=proxroll-update-\${1##*/}
+[ ! -L "$job/pid" ] || exit 0
+for other in "\${job%/*}"/*; do
+  is_running "$other" && exit 0
+  [ "$other" = "$job" ] || rm -rf "$other"
+done
+save() { printf '%s\\n' "$2" >"$job/$1.$$" && mv "$job/$1.$$" "$job/$1"; }
+mkdir -p "$job" && save supervise "$3" && save command "$4" || exit 1
+if [ -d /run/systemd/system ]; then
+  systemd-run --unit="$unit" --quiet --collect --property=KillMode=process --property=IgnoreSIGPIPE=no --property=UMask=0077 \\
+    -- /bin/sh "$job/supervise" "$job" "$2" "$unit" || exit 1
+else
+  setsid sh "$job/supervise" "$job" "$2" </dev/null >/dev/null 2>&1 &
+fi
+for _ in 1 2 3 4 5 6 7 8 9 10; do [ -L "$job/pid" ] && break; sleep 1; done`;
+
+/** Prints the state of the job in the folder `$1`. For a job that has ended, the end of its output follows. */
+export const updateJobStateScript = `${isRunningFunction}
+if [ ! -L "$1/pid" ]; then
+  for other in "\${1%/*}"/*; do [ "$other" != "$1" ] && is_running "$other" && echo blocked && exit; done
+  echo absent
+elif is_running "$1"; then echo working
+else
+  grep -m 1 . "$1/result" 2>/dev/null || echo interrupted
+  cat "$1/log" "$1/new" 2>/dev/null | tail -c ${maxOutputBytes}
+fi`;
+
+export interface UpdateJob {
+  readonly run: string;
+  /** The administrator's shell code, which is passed on unchanged. */
+  readonly command: string;
+  readonly timeoutS: number;
+}
+
+function getJobFolder(run: string, parent: string): string {
+  return `${parent}/${assertValidRunId(run)}`;
+}
+
+export function startUpdateJobCommand({ run, command, timeoutS }: UpdateJob, parent = updateJobsFolder): ShellCommand {
+  const scriptArguments = [getJobFolder(run, parent), `${timeoutS}`, supervisorScript, command];
+  return mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments);
+}
+
+export type EndedUpdateJob = { readonly output: readonly string[] } & (
+  | { readonly kind: 'exited'; readonly exitCode: number }
+  | { readonly kind: 'timed-out' }
+  | { readonly kind: 'interrupted' }
+);
+
+/** `blocked` means that this run's job has not started, and that the job of an earlier run is still running. */
+export type UpdateJobState = { readonly kind: 'absent' } | { readonly kind: 'blocked' } | { readonly kind: 'working' } | EndedUpdateJob;
+
+export function updateJobStateQuery(run: string, parent = updateJobsFolder): Query<UpdateJobState> {
+  const query = textQuery<UpdateJobState>(
+    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', updateJobStateScript, 'update-state', getJobFolder(run, parent)),
+    (text, source) => {
+      const [status = ''] = text.split('\n', 1);
+      if (status === 'absent' || status === 'blocked' || status === 'working') return { kind: status };
+      const exitCode = /^exited (\d{1,3})$/.exec(status)?.[1];
+      const readOutput = () => sanitizeOutput(text.slice(status.length + 1));
+      if (exitCode !== undefined) return { kind: 'exited', exitCode: Number(exitCode), output: readOutput() };
+      if (status === 'timed-out' || status === 'interrupted') return { kind: status, output: readOutput() };
+      throw createUnparsableOutputError(source, 'the state of the update command', text);
+    },
+  );
+  // The parser needs the output's real length to tell whether it was cut, and shortens the lines itself.
+  return { ...query, keepsLongLines: true };
+}
+
+const terminalEscapePattern = /\p{Cc}\[[0-9;?]{0,30}[A-Za-z]/gu;
+
+/**
+ * Turns output into lines of plain text without secrets. If the output was cut, its incomplete first line is dropped, because a partial
+ * secret would not be recognised. Of a progress bar that redraws its line, only the last state is kept.
+ */
+function sanitizeOutput(text: string): readonly string[] {
+  const wholeLines = Buffer.byteLength(text) < maxOutputBytes ? text : text.slice(-maxOutputBytes).replace(/^[^\n]*/, '');
+  return redactLikelySecrets(wholeLines.replaceAll(terminalEscapePattern, (found) => (found.startsWith('\u001b') ? '' : found)))
+    .split('\n')
+    .map((line) => toSingleLine(line.trimEnd().split('\r').at(-1) ?? '', maxLineLength))
+    .filter((line) => line !== '');
+}

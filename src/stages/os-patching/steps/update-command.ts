@@ -1,0 +1,101 @@
+/** This step runs the administrator's `update` command once, after the package upgrade and before the restart and the verification. */
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
+import { runQueries, runQuery } from '../../../clients/core/query.ts';
+import { holdFilesQuery } from '../../../clients/linux/host.ts';
+import { getMachineSettings } from '../../../config/machine-settings.ts';
+import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
+import { listRemainingWorkNotes } from '../../../engine/machines/remaining-work.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { judgeUpdateCommand } from '../../../gates/update-command.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { planUpdateCommand } from '../../../model/plan/update-command.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
+import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
+import { startUpdateJobCommand, updateJobsFolder, updateJobStateQuery, type EndedUpdateJob } from '../clients/update-job.ts';
+import { defineMachineStep } from './define-step.ts';
+
+export const runUpdateCommandHandler = defineMachineStep(
+  {
+    // The job stops the command at `deadlines.update`. The step waits longer, so that it can still read that result.
+    deadlineKeys: ['update', 'rejoin'],
+    attempts: 'other',
+    mustStayReachable: true,
+    awaited: 'the update command to finish',
+    usuallyS: 120,
+    work: 'installing packages',
+    runsDetached: true,
+  },
+  {
+    remember: async ({ node }, context) => {
+      const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
+      assertMachineNotOnHold(node, hold, context);
+      return {};
+    },
+    run: async (step, _memo, context) => {
+      const command = findUnchangedCommand(step, context);
+      if (command === undefined) return;
+      const job = { run: context.state().run, command, timeoutS: context.runtime.config.deadlines.update * 60 };
+      await runCommandOrThrow(getHostShell(context, step.node), startUpdateJobCommand(job));
+    },
+    probe: async (step, _memo, context) => {
+      const { node } = step;
+      const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run));
+      if (job.kind === 'working') return { yes: false, seen: `the update command is still running on ${node}` };
+      if (job.kind === 'blocked')
+        throw new PauseError('check.blocked', {
+          what: `the update command of ${node} was not started`,
+          seen: 'the update command of an earlier run is still running',
+          next: 'wait until it has finished or timed out, then: proxroll run',
+        });
+      if (job.kind !== 'absent') return reportEndedJob(step, job, context);
+      if (findUnchangedCommand(step, context) !== undefined)
+        return { yes: false, seen: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
+      const what = 'the update command was not run, because it was changed or removed after the plan was made';
+      await recordRemainingWork(node, what, 'proxroll run', context);
+      return { yes: true, detail: 'not run' };
+    },
+    pollMs: 2000,
+    onTimeout: createPauseOnTimeoutHandler(
+      'upgrade.deadline',
+      (node) => `the update command of ${node} has no result`,
+      `check ${updateJobsFolder} on the machine, then: proxroll run`,
+    ),
+  },
+);
+
+/** Returns the configured command if it is still the one in the plan. The configuration may have changed while the run was paused. */
+function findUnchangedCommand(step: MachineStep, { runtime }: RunContext): string | undefined {
+  const { update } = getMachineSettings(runtime.config, step);
+  return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
+}
+
+/** @throws PauseError with a code that permits a rollback, if the command failed. */
+async function reportEndedJob({ node }: MachineStep, job: EndedUpdateJob, context: RunContext): Promise<StepProbeResult> {
+  const logFile = buildMachineLogFileName('update', node);
+  await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, logFile, job.output.map((line) => `${line}\n`).join(''));
+  const verdict = judgeUpdateCommand(job);
+  const output = summarizeOutput(job.output);
+  if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
+  const next = `see ${logFile} in the run's folder, and run the command by hand`;
+  if (verdict.kind === 'failed')
+    throw new PauseError('upgrade.failed', { what: `the update command of ${node} failed`, seen: `${verdict.why}; ${output}`, next });
+  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, next, context);
+  return { yes: true, detail: 'declined' };
+}
+
+const summaryLines = 3;
+const maxSummaryLineLength = 150;
+
+function summarizeOutput(lines: readonly string[]): string {
+  const last = lines.slice(-summaryLines).map((line) => toSingleLine(line, maxSummaryLineLength));
+  return last.length === 0 ? 'no output' : `last output: ${last.join(' / ')}`;
+}
+
+/** A resumed run probes the step again, so the warning may already be in the journal. */
+async function recordRemainingWork(subject: string, what: string, next: string, context: RunContext): Promise<void> {
+  if (listRemainingWorkNotes(subject, context.state()).length > 0) return;
+  await context.record({ type: 'warned', subject, what, next, isRemainingWork: true });
+}

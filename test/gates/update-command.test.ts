@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { judgeUpdateCommand } from '../../src/gates/update-command.ts';
+
+const judgeExit = (exitCode: number) => judgeUpdateCommand({ kind: 'exited', exitCode });
+
+test('concludes from exit code 0 only that the command ran', () => {
+  assert.deepEqual(judgeExit(0), { kind: 'ran' });
+});
+
+test('treats the documented exit codes as an update that was declined', () => {
+  assert.deepEqual([75, 113, 114].map(judgeExit), [
+    { kind: 'declined', why: 'exit code 75: it has to be run by hand, or later' },
+    { kind: 'declined', why: 'exit code 113: too little CPU or memory' },
+    { kind: 'declined', why: 'exit code 114: too little disk space' },
+  ]);
+});
+
+test('treats every other exit code as a failure', () => {
+  assert.deepEqual(judgeExit(1), { kind: 'failed', why: 'exit code 1' });
+  for (const exitCode of [2, 74, 76, 112, 115, 127, 137, 255]) assert.equal(judgeExit(exitCode).kind, 'failed');
+});
+
+test('treats a command that did not end by itself as a failure', () => {
+  assert.deepEqual(judgeUpdateCommand({ kind: 'timed-out' }), { kind: 'failed', why: 'it exceeded deadlines.update and was stopped' });
+  assert.deepEqual(judgeUpdateCommand({ kind: 'interrupted' }), {
+    kind: 'failed',
+    why: 'it was interrupted, for example by a restart or a full disk',
+  });
+});

@@ -1,0 +1,13 @@
+intent: An update command that hangs must be stopped in time for a rollback
+world: three-nodes
+due: []
+guests:
+  120:
+    kind: lxc
+    name: wiki
+    on: pve2
+    memory: 1GiB
+    inside:
+      update-command: { for: 10h, prints: ['Continue? [y/N]'] }
+config: { guests: { patch: { 120: { name: wiki, snapshot: true, update: update } } } }
+expect: { run: finished, guests: { 120: { running: true, interruptions: 1 } } }
