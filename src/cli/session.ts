@@ -22,25 +22,30 @@ export class CliSession {
   constructor(readonly environment: CliEnvironment) {}
 
   /**
-   * Loads the configuration file.
+   * Loads the configuration file and applies `--reboot-only` to it.
    *
    * @throws InvalidConfigError with every problem in the file.
    */
   async config(): Promise<Config> {
+    const config = await this.#readConfigFile();
+    return this.globals.rebootOnly === true ? { ...config, upgrade: 'none', reboot: 'always' } : config;
+  }
+
+  /** A connection gets the settings as they are in the file, because the inventory and the metrics describe the next regular run. */
+  async #readConfigFile(): Promise<Config> {
     const loaded = await this.environment.readConfig(this.globals);
-    if ('config' in loaded)
-      return this.globals.rebootOnly === true ? { ...loaded.config, upgrade: 'none', reboot: 'always' } : loaded.config;
+    if ('config' in loaded) return loaded.config;
     throw new InvalidConfigError(loaded.problems);
   }
 
   /** Connects for a command that needs working Proxmox VE tools. */
   async connect(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.config(), 'cluster');
+    return this.environment.connect(this.globals, await this.#readConfigFile(), 'cluster');
   }
 
   /** Connects for a command that needs only proxroll's saved files, such as journals, and not the Proxmox VE tools. */
   async connectForRecords(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.config(), 'records');
+    return this.environment.connect(this.globals, await this.#readConfigFile(), 'records');
   }
 
   /**

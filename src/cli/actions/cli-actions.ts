@@ -21,7 +21,13 @@ import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
-import { restrictRuntimeToStages, listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
+import {
+  createRebootOnlyRuntime,
+  restrictRuntimeToStages,
+  listStageNames,
+  withoutMaintenanceWindows,
+  type Runtime,
+} from '../../engine/runtime.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
@@ -49,7 +55,8 @@ import { executeRunInProcess } from './run-in-process.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
-  const selected = globals.stages === undefined ? fullRuntime : limitToNamedStages(fullRuntime, globals.stages);
+  const adjusted = globals.rebootOnly === true ? createRebootOnlyRuntime(fullRuntime) : fullRuntime;
+  const selected = globals.stages === undefined ? adjusted : limitToNamedStages(adjusted, globals.stages);
   const runtime = { ...selected, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
   const { store, shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
