@@ -137,7 +137,10 @@ async function observeWithPlan(
   const scope = { run, only, refreshed: true as const, accepted: listRequestedAcceptances(trigger) };
   const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];
   const plan = await buildFullPlan(runtime, cluster, only);
-  await savePlanByDigest(runtime.ports.store, plan, only.length === 0 && runtime.onlyStages === undefined ? findings : undefined);
+  // The web UI offers to start the newest full plan. A manual run's plan is not one, because it may use other options or another
+  // configuration file.
+  const isFullPlan = trigger.kind === 'timer' && only.length === 0 && runtime.onlyStages === undefined;
+  await savePlanByDigest(runtime.ports.store, plan, isFullPlan ? findings : undefined);
   return { run, snapshot: cluster, findings, plan };
 }
 

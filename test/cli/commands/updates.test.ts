@@ -5,6 +5,7 @@ import { publishPackages } from '../../../sim/packages/apt.ts';
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { Exit } from '../../../src/cli/exit-codes.ts';
+import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const dayMs = 86_400_000;
@@ -261,4 +262,25 @@ test('gives no all-clear for a node with partly installed packages', async () =>
     await readOutput(program, 'updates', '--refresh'),
     /pve2 unknown .* pve2: some packages are only partly installed: .*libssl3/,
   );
+});
+
+test('does not blame the upgrade setting for what a run with --reboot-only left pending', async () => {
+  const program = await createCluster('{}', { pve2: { pending: [openssl] } });
+  assert.equal(await program.runs(['run', '--service', '--reboot-only', '--node', 'pve2']), Exit.ok);
+  assert.match(await readOutput(program, 'updates'), /pve2: security updates pending since 2026-03-01 List the packages/);
+});
+
+test('replaces the plan of the web UI after a refused scheduled run, but not after a run with another configuration', async () => {
+  const program = await createCluster('timer: approved-plans', { pve2: { pending: [openssl] } });
+  await program.calls(['plan']);
+  const readShownPlan = () => program.clock.drive(readNewestFullPlan(program.disk.open()), dayMs);
+  const shown = await readShownPlan();
+  const { apt, repositories } = program.world.node('pve3');
+  apt.brokenRepositories.set(repositories[0]?.uri ?? '', '401  Unauthorized');
+  assert.equal(await program.runs(['run', '--service', '--accept', 'pve2/interface/eno1', '-c', '/root/trial.yaml']), Exit.blocked);
+  assert.equal((await readShownPlan())?.plan.takenAtMs, shown?.plan.takenAtMs);
+  apt.brokenRepositories.clear();
+  program.startedByTimer = true;
+  assert.equal(await program.runs(), Exit.blocked);
+  assert.notEqual((await readShownPlan())?.plan.takenAtMs, shown?.plan.takenAtMs);
 });
