@@ -64,7 +64,10 @@ const figures: ClusterMetrics = {
   updates: [
     {
       stage: 'guests',
-      ...assessInventoryRow(buildGuestRow(100, 'web', { reading: buildReading({ updates: [buildUpdate()] }) }), inventoryNowMs),
+      ...assessInventoryRow(
+        buildGuestRow(100, 'web', { reading: buildReading({ updates: [buildUpdate({ firstSeenAtMs: 1_763_000_000_000 })] }) }),
+        inventoryNowMs,
+      ),
     },
   ],
 };
@@ -360,6 +363,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
     const expected = [
       'ProxrollFiguresOld',
       'ProxrollLoanOutstanding',
+      'ProxrollMachineSecurityPending',
       'ProxrollPaused',
       'ProxrollRebootPending',
       'ProxrollRebootUnplanned',
