@@ -90,6 +90,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   updateJobStateQuery: () => ['one'],
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
   ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
+  distroInfoQuery: () => ['debian'],
   glusterBricksQuery: () => ['gv0'],
   guestAgentSettingQuery: () => [101],
   processCommandLineQuery: () => [101],
