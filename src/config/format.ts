@@ -56,16 +56,24 @@ export function formatInlineYaml(value: unknown): string {
 const maxValueLength = 80;
 
 /**
- * Returns one short line per setting that differs from its default, such as `reboot: always`. Receivers show only their name and kind,
- * because the rest may be secret.
+ * Returns one short line per setting that differs from its default, such as `reboot: always`. Receivers and hooks show only their name and
+ * kind, because the rest may be secret.
  */
 export function listChangedSettings(config: Config): readonly string[] {
   return listSettings(config)
     .filter(({ isChanged }) => isChanged)
     .map(({ path, value }) => {
-      const text = path[0] === 'receivers' ? formatReceivers(config.receivers) : formatInlineYaml(redactUpdateCommands(value));
+      const text = formatWithoutSecrets(path, value, config);
       return `${path.join('.')}: ${text.length <= maxValueLength ? text : `${text.slice(0, maxValueLength - 1)}…`}`;
     });
+}
+
+function formatWithoutSecrets([key]: readonly string[], value: unknown, { receivers, hooks }: Config): string {
+  if (key === 'receivers') return formatReceivers(receivers);
+  if (key !== 'hooks') return formatInlineYaml(redactUpdateCommands(value));
+  return Object.entries(hooks)
+    .map(([name, hook]) => `${name} (${hook.for})`)
+    .join(', ');
 }
 
 /** The `update` command of a guest or machine is free text, so it may contain a secret. */

@@ -8,6 +8,11 @@ import { omitConfigSource } from './without-source.ts';
 
 const cases: readonly (readonly [obligation: string, config: object, settings: readonly string[]])[] = [
   ['nothing must be named where all have their defaults', {}, []],
+  [
+    'the commands of hooks must not be shown, because an argument may be secret',
+    { hooks: { ping: { for: 'run', after: ['/a', 'hunter2'] }, pool: { for: 'nodes', before: '/b' } } },
+    ['hooks: ping (run), pool (nodes)'],
+  ],
   ['a default that was written down must not be named', { reboot: 'when-needed', guests: { default: 'migrate' } }, []],
   ['a key of a group must be named with its group', { limits: { failed_nodes: 1 } }, ['limits.failed_nodes: 1']],
   ['a mapping must be named with what is in it', { guests: { by_vmid: { '108': 'shutdown' } } }, ['guests.by_vmid: {"108": shutdown}']],

@@ -128,8 +128,8 @@ function collapseWhitespace(text: string): string {
 }
 
 /**
- * Removes guest names, which reveal what a cluster is used for. VMIDs are harmless and are kept. Guest names appear in titles and in log
- * file names such as `upgrade-ct-110-dns1.log`.
+ * Removes guest names, which reveal what a cluster is used for. VMIDs are harmless and are kept. Guest names appear in titles, in the
+ * command lines of hooks, and in log file names such as `upgrade-ct-110-dns1.log`.
  */
 function removeGuestNames(text: string, placeholders: Placeholders): string {
   return text
@@ -137,6 +137,7 @@ function removeGuestNames(text: string, placeholders: Placeholders): string {
       /\b((?:vm|ct)\s+\d{3,9}\s+\()([^()"\\]+)(?=\))/g,
       (_, head: string, name: string) => head + placeholders.replace('guest name', name),
     )
+    .replaceAll(/(?<=\bPROXROLL_NAME=)\S+(?=\s+PROXROLL_VMID=)/g, (name) => placeholders.replace('guest name', name))
     .replaceAll(/\b([a-z]{1,20}-(?:vm|ct)-\d{3,9})-([A-Za-z0-9.-]{1,255})\.log\b/g, (_, head: string, name: string) => {
       placeholders.replace('guest name', name);
       return `${head}.log`;
@@ -229,7 +230,7 @@ function cleanValue(value: unknown, clean: (text: string) => string, placeholder
   }
   if (Array.isArray(value)) return value.map((item) => cleanValue(item, clean, placeholders, key));
   if (typeof value !== 'object' || value === null) return value;
-  const isGuest = 'vmid' in value && 'kind' in value;
+  const isGuest = 'kind' in value && ('vmid' in value || value.kind === 'guest');
   const isRunEvent = 'type' in value && String(value.type).startsWith('run.');
   const isAcceptance = key === 'accepted';
   const cleanField = (name: string, item: unknown): unknown => {

@@ -229,3 +229,11 @@ test('writes an archive that tar extracts intact', () => {
   assert.equal(execFileSync('tar', ['-xOf', '-', 'run/a.txt'], { input, encoding: 'utf8' }), files[0]?.text);
   assert.throws(() => createTarArchive([{ path: 'x'.repeat(101), text: '' }], 0), /too long/);
 });
+
+test('removes the name of a guest from the calls of its hooks', () => {
+  const guest = { vmid: 201, kind: 'qemu', node: 'pve2', tags: [] } as const;
+  const subject = { kind: 'guest', title: 'vm 201 (payroll)', name: 'payroll', turn: 'pve2', guest } as const;
+  const call = { hook: 'drain', phase: 'before', subject, command: ['/a'], timeoutMs: 1 };
+  const files = { 'call.json': JSON.stringify(call), 'log.txt': 'on pve1: PROXROLL_KIND=guest PROXROLL_NAME=payroll PROXROLL_VMID=201 /a' };
+  assert.doesNotMatch(textOf(bundled([], files)), /payroll/);
+});
