@@ -1,7 +1,9 @@
 /** Keeps a plan from reporting "nothing to do" for a machine whose package lists are too old to show that. */
 import { readPackageListsFetchedAtMs } from '../clients/apt/package-lists.ts';
+import { readInventory } from '../engine/inventory/inventory-file.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import { resolvePackageListTime } from '../model/inventory/merge.ts';
 import { explainStalePackageLists } from '../model/inventory/status.ts';
 import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
@@ -25,11 +27,14 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     ...(plan.machines ?? []).filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine)).map(({ node }) => node),
   ]);
   if (withoutUpdates.size === 0) return planned;
+  // A failed refresh also updates apt's time stamp, so only the inventory knows that it failed.
+  const inventory = await readInventory(ports.store);
+  const lastRefreshes = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row.lastListRefresh]) : []);
   const checked = await Promise.all(
     listInventoryTargets(snapshot, config).map(async (target) => {
       if (target.kind === 'listed-only' || !withoutUpdates.has(target.row.title)) return [];
       const fetchedAtMs = await readPackageListsFetchedAtMs({ shell: ports.shell, host: target.host });
-      const why = explainStalePackageLists(fetchedAtMs, ports.clock.now());
+      const why = explainStalePackageLists(resolvePackageListTime(fetchedAtMs, lastRefreshes.get(target.row.title)), ports.clock.now());
       return why === undefined ? [] : [[target.row.title, why] as const];
     }),
   );

@@ -284,3 +284,11 @@ test('replaces the plan of the web UI after a refused scheduled run, but not aft
   assert.equal(await program.runs(), Exit.blocked);
   assert.notEqual((await readShownPlan())?.plan.takenAtMs, shown?.plan.takenAtMs);
 });
+
+test('check gives no all-clear after a failed refresh of the package lists', async () => {
+  const program = await createCluster();
+  const { apt, repositories } = program.world.node('pve2');
+  apt.brokenRepositories.set(repositories[0]?.uri ?? '', '401  Unauthorized');
+  await program.calls(['updates', '--refresh']);
+  assert.match(await readOutput(program, 'check'), /pve2 may have updates that its package lists do not show.*could not be refreshed/);
+});
