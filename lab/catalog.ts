@@ -80,6 +80,11 @@ export const proofCatalog = {
     summary: 'follows CVEs from pending to running, and shows a held, an excluded and an unreachable node',
     variants: [['trixie']],
   },
+  alertmanager: {
+    usage: 'DEB',
+    summary: 'a real Alertmanager stays silent about planned reboots, and alerts for a node that stays down',
+    variants: [['trixie']],
+  },
   'soft-reboot': {
     usage: 'DEB',
     summary: 'upgrades only libc6, so the nodes restart userspace and keep their kernels running',

@@ -117,6 +117,9 @@ async function downloadProofDependencies({ command, suite, previous, ceph }: Lab
     case 'exporters':
       await (await import('./exporters/packages.ts')).downloadMonitoringPackages(suite);
       break;
+    case 'alertmanager':
+      await (await import('./alertmanager/programs.ts')).unpackAlertingPackages('trixie');
+      break;
     case 'handover':
       await access(previous ?? (await buildPreviousReleasePackage()));
       break;

@@ -1,4 +1,5 @@
 /** This file dispatches the commands that run inside the lab's namespaces. */
+import { proveAlertmanager } from '../alertmanager/prove.ts';
 import { proveApt } from '../apt/prove.ts';
 import { isProofName, type ProofName } from '../catalog.ts';
 import { startCephCluster } from '../ceph/ceph-cluster.ts';
@@ -49,6 +50,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   devices: proveDevices,
   certificates: proveCertificates,
   exporters: proveExporters,
+  alertmanager: proveAlertmanager,
   hooks: proveHooks,
   rehearse: proveRehearsal,
 };
