@@ -5,9 +5,9 @@ import { formatList } from '../model/text/format.ts';
 import { CommandRefusedError } from './errors.ts';
 
 /**
- * Returns one notice for each finding that the ids newly accept.
+ * Returns a message for each finding that the user newly accepts with `--accept`.
  *
- * @param acceptedIds - The ids that the run has already accepted. Repeating one of them is harmless.
+ * @param acceptedIds - The ids that were accepted earlier in the run. Passing such an id again is harmless.
  * @throws CommandRefusedError if an id matches none of the reported findings.
  */
 export function describeAcceptancesOrThrow(

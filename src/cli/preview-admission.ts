@@ -5,8 +5,8 @@ import type { CliActions, PlanResult } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 
 /**
- * Checks whether a run with this plan would be allowed to start. The saved plan that has the requested digest is also loaded, because a
- * plan saved by an earlier release can only be compared by content and not by digest.
+ * Checks whether a run with this plan would be allowed to start. If a plan digest was requested, the saved plan with that digest is loaded
+ * too, because a plan saved by an earlier release has to be compared by its content instead of its digest.
  */
 export async function predictWhetherRunMayStart(
   session: CliSession,

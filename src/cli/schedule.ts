@@ -38,7 +38,10 @@ function usesTimerConfigFile({ globals: { configFile = defaultConfigFile } }: Cl
   return configFile === defaultConfigFile;
 }
 
-/** Describes the next start as systemd reports it, so that the answer is also true if the timer does not follow the configuration. */
+/**
+ * Describes when the next scheduled run starts. The time comes from systemd, so it is correct even if the timer differs from the
+ * configuration.
+ */
 export async function describeNextScheduledRun(session: CliSession): Promise<NextScheduledRun | undefined> {
   const timer = await readTimer(session);
   if (timer === undefined) return undefined;
@@ -78,7 +81,10 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
   return config.schedule.length > 0 ? issues : [...issues, ...findTimerWindowIssues(config, timer, listPackagedStartsMs(nowMs))];
 }
 
-/** systemd does not watch the configuration file while `config apply` runs, so the command itself picks up this many further edits. */
+/**
+ * Limits how often `config apply` repeats its work to pick up further edits of the configuration file. The command has to look for such
+ * edits itself, because systemd does not watch the file while the command runs.
+ */
 const maxApplyRounds = 3;
 
 /**

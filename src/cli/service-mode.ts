@@ -16,7 +16,7 @@ import type { CliSession } from './session.ts';
 /**
  * Executes the run as `proxroll.service`.
  *
- * @param operator - What the command line asks for. It does not apply if the timer started the service.
+ * @param operator - The run options from the command line. They are ignored if the timer started the service.
  */
 export async function runAsSystemdService(session: CliSession, nodes: readonly string[], operator: OperatorTrigger): Promise<ExitCode> {
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));

@@ -89,7 +89,7 @@ export function listNodeAndGuestReferences(config: Config): readonly ConfigRefer
   ];
 }
 
-/** Lists the nodes and guests to which hooks are limited. */
+/** Lists the nodes and guests that are named in the `only` settings of the hooks. */
 export function listHookReferences({ hooks }: Pick<Config, 'hooks'>): readonly ConfigReference[] {
   return Object.entries(hooks).flatMap(([name, { for: scope, only = [] }]) =>
     scope === 'nodes' || scope === 'guests' ? only.map((to) => ({ path: ['hooks', name, 'only'], to })) : [],

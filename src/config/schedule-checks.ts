@@ -45,7 +45,7 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
       severity: 'error',
       what: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
     });
-  // A timer that is off gets the schedule when it is started.
+  // An inactive timer is not reported as out of date, because it receives the configured schedule when it is started.
   if (timer.isActive && !isScheduleApplied(config, timer))
     issues.push({ severity: 'note', what: 'the timer does not have the current schedule yet; to update it: proxroll config apply' });
   if (!timer.isActive && config.schedule.length > 0)
@@ -57,7 +57,7 @@ function formatTimerTriggers({ calendars, hasIntervals }: TimerState): string {
   return [...calendars, ...(hasIntervals ? ['an interval'] : [])].join('; ') || 'no start time';
 }
 
-/** Reports starts in the `schedule` setting at which no maintenance window is open. */
+/** Reports entries of the `schedule` setting that would start a run while no maintenance window is open. */
 export function findScheduleWindowIssues(config: ScheduleConfig, nowMs: number): readonly ScheduleIssue[] {
   const starts = parseSchedule(config.schedule);
   const overlaps = starts.map((start) => compareWithWindows(listWallClockStarts(start, nowMs), config));
@@ -84,13 +84,13 @@ export function findTimerWindowIssues(
   timer: TimerState | undefined,
   startsMs: readonly number[],
 ): readonly ScheduleIssue[] {
-  // An interval can end at any time of day.
+  // A timer that fires at intervals is never reported, because it can fire at any time of day, including inside a window.
   if (timer?.hasIntervals === true || compareWithWindows(startsMs.map(createWallClock(config.time_zone)), config) !== 'none') return [];
   const isOverridden = timer !== undefined && isTimerOverridden(timer);
   const when = isOverridden ? formatTimerTriggers(timer) : 'Sunday at 04:00 by default';
   const fix = isOverridden ? 'change windows, or the timer: systemctl edit proxroll.timer' : 'set schedule to a time inside a window';
   const what = `the timer can never start a run, because no window is open when it fires (${when}); ${fix}`;
-  // Without an active timer the windows may only be meant for manual runs.
+  // If the timer is inactive, this is only a note, because the maintenance windows may be meant for manual runs alone.
   return [{ severity: timer?.isActive === true ? 'error' : 'note', key: 'windows', what }];
 }
 
@@ -101,7 +101,7 @@ export function listPackagedStartsMs(nowMs: number): readonly number[] {
   return Array.from({ length: 53 }, (_, week) => new Date(now.getFullYear(), now.getMonth(), nextSunday + 7 * week, 4).getTime());
 }
 
-/** Returns how many of the wall-clock times fall into a maintenance window. */
+/** Returns whether all, some or none of the wall-clock times fall into a maintenance window. */
 function compareWithWindows(wallClockMinutes: readonly number[], config: ScheduleConfig): 'all' | 'some' | 'none' {
   const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
   const inside = wallClockMinutes.filter((minute) => windows.length === 0 || isWindowOpenAt(windows, minute));

@@ -82,10 +82,10 @@ export function getNextSundayRunMs(nowMs: number): number {
   return date.getTime();
 }
 
-/** The share of today's security updates that was open in each of the last weeks, just before that week's run. */
+/** The number of pending security updates just before each of the last weekly runs, as a multiple of today's number. */
 const weeklyPeaks = [1, 0.6, 1.4, 0.8, 0.5];
 
-/** Makes up a past for a new inventory: security updates have piled up during each week, and each Sunday's run has installed them. */
+/** Adds a fictitious history to a new inventory, in which security updates pile up during each week and are installed each Sunday. */
 export function backdateInventory(inventory: Inventory, lastRunMs: number): Inventory {
   const { refreshedAtMs, rows, history } = inventory;
   const openToday = history.at(-1)?.securityUpdates ?? 0;

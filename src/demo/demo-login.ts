@@ -28,13 +28,13 @@ export const demoProxmoxApi: HttpClient = {
 export function withDemoLogin(handleRequest: RequestHandler): RequestHandler {
   return (request) => {
     const { host = '', origin } = request.headers;
-    // Another host name means that a foreign website has pointed its own name at this machine.
+    // Any other `Host` header is refused, because it indicates DNS rebinding: another website has pointed its own name at this machine.
     if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host))
       return Promise.resolve(buildHtmlResponse(403, 'Open the demo at 127.0.0.1 or localhost.'));
     const headers = {
       ...request.headers,
       cookie: formatPveTicketCookieHeader(demoTicket),
-      // The web UI accepts forms only from its own HTTPS origin, and the demo uses plain HTTP.
+      // The demo's HTTP origin is rewritten to HTTPS, because the web UI accepts forms only from its own HTTPS origin.
       origin: origin === `http://${host}` ? `https://${host}` : undefined,
     };
     return handleRequest({ ...request, headers });

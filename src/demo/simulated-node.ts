@@ -22,7 +22,9 @@ import { patchRunStages } from '../stages/index.ts';
 
 export interface SimulatedNodeOptions {
   readonly world: WorldSpec;
-  /** The node must not need a reboot, because the web UI of the demo would keep running while it is down. */
+  /**
+   * The simulated node that runs proxroll. It must not need a reboot, because the demo's web UI would keep running while the node is down.
+   */
   readonly node: string;
   readonly config: Config;
   readonly seed: number;
@@ -93,7 +95,7 @@ export class SimulatedNode {
     await service.done.finally(() => service.retire());
   }
 
-  /** The simulated hosts do not have proxroll's own units, so the questions about them are answered here. */
+  /** Answers commands that concern proxroll's own systemd units, because the simulated hosts do not have these units. */
   readonly #systemd: ShellHooks = {
     before: ({ commands: [command] }) => {
       const answer = (stdout: string) => ({ do: 'answer', answers: [{ exitCode: 0, stdout, stderr: '' }] }) as const;

@@ -25,9 +25,9 @@ export interface WebDemo {
 }
 
 const tickMs = 50;
-/** A speed of 0 asks for a run that is as fast as possible, and this speed is more than a computer can keep up with. */
+/** The speed that is used for a requested speed of 0, which means "as fast as possible". It is faster than a computer can simulate. */
 const maxSpeed = 2000;
-/** A button's action takes up to a minute of simulated time, so time passes at least this fast until it has been answered. */
+/** The minimum simulation speed while a button press is being handled, because its action can take a minute of simulated time. */
 const actionSpeed = 40;
 const weekMs = 7 * 24 * 3_600_000;
 
@@ -98,7 +98,7 @@ async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Pro
   return node;
 }
 
-/** Lets simulated time pass until the work is done. Real time passes too, because commands load modules on demand. */
+/** Advances simulated time until `work` has finished. It also waits in real time, because commands load modules on demand. */
 async function fastForward(node: SimulatedNode, work: Promise<unknown>, realClock: Clock): Promise<void> {
   let isDone = false;
   const done = work.finally(() => (isDone = true));

@@ -29,7 +29,9 @@ export interface Runtime {
   readonly sessions?: Map<string, object>;
   /** If true, certificates are renewed even if they are not yet due. */
   readonly renew?: true;
-  /** The ids given with `--accept`, for the plan that is shown before a run. The run itself takes them from its trigger. */
+  /**
+   * The ids given with `--accept`. They are used only to preview the plan before a run; the run itself reads them from its `RunTrigger`.
+   */
   readonly previewAcceptedIds?: readonly string[];
   /** Resolves when all pending notifications have been sent or have failed. It is missing if no receivers are configured. */
   readonly flushNotifications?: () => Promise<void>;
@@ -72,7 +74,7 @@ export function restrictRuntimeToStages(runtime: Runtime, names: readonly string
 function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
   const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
     ...config,
-    // An offline node is not added, because only the administrator may declare that a node is meant to be off.
+    // An offline node is not excluded automatically, because only the administrator may declare that a node is meant to be off.
     excluded_nodes: all.filter(({ name, online }) => online || config.excluded_nodes.includes(name)).map(({ name }) => name),
   });
   return {

@@ -1,6 +1,6 @@
 /**
- * Decides which findings an administrator may accept, and what an acceptance covers. An acceptance applies to one finding in one run.
- * Nothing is acceptable by default: a check has to give its finding a key.
+ * Decides which blocking findings an administrator may override with `--accept`. Accepting applies to one finding in one run. A finding can
+ * be accepted only if the check that reports it gives it a `key`.
  */
 import { createHash } from 'node:crypto';
 import { omitUndefined } from '../model/omit-undefined.ts';
@@ -10,7 +10,7 @@ import type { RunTrigger } from './admission.ts';
 
 /** Quorum, HA fencing and proxroll's own view of the cluster depend on these units. */
 const essentialUnit = /^(corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|watchdog-mux|pvestatd)\.service$/;
-/** An id passes through a shell and a systemd environment file, so only these characters may appear in it. */
+/** An `--accept` id passes through a shell and a systemd environment file, so the names in it may contain only these characters. */
 const plainName = /^[\w.@-]+$/;
 const maxNamesLength = 60;
 
@@ -21,7 +21,8 @@ export function getAcceptanceId({
   passes,
   key,
 }: Pick<Finding, 'subject' | 'severity' | 'passes' | 'key'>): string | undefined {
-  // Nobody can judge a risk that is unknown, and a problem that clears by itself only needs time.
+  // A finding without a key, such as a state that could not be read, cannot be accepted, because nobody can judge its risk. Neither can a
+  // problem that clears by itself (`passes`), because waiting resolves it.
   if (key === undefined || severity !== 'blocker' || passes === true || !plainName.test(subject)) return undefined;
   if (key.kind === 'unit' && key.names.some((name) => essentialUnit.test(name))) return undefined;
   return [subject, key.kind, ...formatNames(key)].join('/');
@@ -37,9 +38,10 @@ function formatNames({ names }: FindingKey): readonly string[] {
 }
 
 /**
- * Turns the accepted blockers into warnings, and adds the `--accept` option to the advice of the other acceptable ones.
+ * Downgrades the blocking findings that were accepted to warnings. For each other finding that could be accepted, the advice is extended
+ * with the `--accept` option to use.
  *
- * @param command - The command that the advice names.
+ * @param command - The proxroll subcommand that the advice tells the user to run.
  */
 export function applyAcceptances(
   findings: readonly Finding[],
@@ -59,7 +61,7 @@ export function listAcceptableFindings(findings: readonly Finding[]): readonly A
   return findings.flatMap(({ id, subject, what }) => (id === undefined ? [] : [{ id, subject, what }]));
 }
 
-/** Something that a node had before it was patched and still lacks, or a fact about it that could not be read. */
+/** A reason why a node does not count as recovered: something that worked before patching is still missing, or could not be checked. */
 export interface RecoveryProblem {
   readonly what: string;
   readonly key?: FindingKey;
@@ -70,8 +72,8 @@ export interface RecoveryProblemVerdict {
   readonly open: readonly RecoveryProblem[];
   readonly accepted: readonly RecoveryProblem[];
   /**
-   * The open problems, if all of them can be accepted. Otherwise the list is empty, because an acceptable problem such as a missing storage
-   * may only be a symptom of the one that is not.
+   * The unresolved problems, if every one of them may be overridden with `--accept`. Otherwise the list is empty, because a problem such as
+   * a missing storage may only be a symptom of another problem that must not be overridden.
    */
   readonly acceptable: readonly AcceptableFinding[];
 }
@@ -91,14 +93,14 @@ export function judgeRecoveryProblems(
   return { open, accepted, acceptable: acceptable.length === open.length ? acceptable : [] };
 }
 
-/** Returns the ids that the trigger asks to accept. The timer never accepts anything, because nobody has reviewed the findings then. */
+/** Returns the ids given with `--accept`. A run started by the timer has none, because nobody has reviewed its findings. */
 export function listRequestedAcceptances(trigger: RunTrigger): readonly string[] {
   return trigger.kind === 'operator' ? (trigger.accept ?? []) : [];
 }
 
 export interface AcceptanceRequest {
   readonly trigger: RunTrigger;
-  /** The acceptable findings that are reported now. A finding cannot be accepted before it has occurred. */
+  /** The currently reported findings that `--accept` may override. A finding cannot be accepted before it has occurred. */
   readonly reported: readonly AcceptableFinding[];
   /** The ids that were accepted earlier in this run. They keep their original user and time. */
   readonly acceptedIds: readonly string[];
@@ -106,7 +108,7 @@ export interface AcceptanceRequest {
   readonly atMs: number;
 }
 
-/** Returns the new acceptances to record, and the requested ids that match nothing. */
+/** Matches the `--accept` ids against the reported findings. Returns the newly accepted findings and the ids that match no finding. */
 export function decideAcceptances({ trigger, reported, acceptedIds, by, atMs }: AcceptanceRequest): {
   readonly granted: readonly AcceptedFinding[];
   readonly unmatched: readonly string[];

@@ -11,8 +11,8 @@ const alertResendMs = 180_000;
 const maxAlertTitleLength = 200;
 
 /**
- * Returns the titles of the named alerts that fire. An alert that a person has silenced does not count, but one that is only inhibited or
- * hidden by proxroll does.
+ * Returns the titles of the firing alerts that have one of these names. An alert that a person has silenced is left out. An alert that is
+ * only inhibited, or silenced by proxroll itself, is included.
  */
 export function listBlockingAlerts(
   names: readonly string[],
@@ -26,7 +26,10 @@ export function listBlockingAlerts(
   return [...new Set(titles.map((title) => toSingleLine(title, maxAlertTitleLength)))].sort();
 }
 
-/** Returns the reason why no node may be patched now, a warning if only silences are affected, or `undefined` if all is well. */
+/**
+ * Returns a blocking finding if no node may be patched now, a warning if the only problem is that silences cannot be created, or
+ * `undefined` if there is no problem.
+ */
 export function judgeAlertmanager(
   { wait_for: names }: Pick<AlertmanagerConfig, 'wait_for'>,
   facts: QueryResult<AlertmanagerFacts>,

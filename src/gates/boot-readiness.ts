@@ -135,7 +135,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
         what: `${node} would boot kernel ${next} without the DKMS module ${name}`,
         seen: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
         next: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${name}/${version} --all`,
-        // Without ZFS the node could not open its pools, so that module is never optional.
+        // A missing ZFS module gets no key, so `--accept` cannot override it: without the module, the node could not import its pools.
         ...(name === 'zfs' ? {} : { key: { kind: 'dkms', names: [`${name}@${next}`] } }),
       },
     ];

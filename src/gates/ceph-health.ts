@@ -1,6 +1,6 @@
 /**
- * Decides whether Ceph allows the planned work on the nodes. The same decision is made at the start of a run, before each node, and before
- * each reboot or daemon restart. `ceph osd ok-to-stop` still has the last word before an OSD stops.
+ * Decides whether Ceph's health allows the planned work on the nodes. This is checked at the start of a run, before each node, and before
+ * each reboot or daemon restart. In addition, `ceph osd ok-to-stop` must agree before any OSD is stopped.
  */
 import {
   codesClearedByPatching,
@@ -32,8 +32,8 @@ export interface CephJudgementRequest {
   /** The tasks that are running on any node of the cluster. */
   readonly tasks: readonly TaskFacts[];
   /**
-   * At the `start`, a recovery is only a warning, because the run waits for it later. In the `last-check`, the node is drained and has
-   * `noout`, so rebalancing that has begun since then no longer delays it.
+   * When the check is made. At the `start` of a run, a Ceph recovery is only a warning, because the run waits for it later. At the
+   * `last-check`, the node is already drained and has `noout` set, so rebalancing that has begun in the meantime does not delay the node.
    */
   readonly moment: 'start' | 'before-node' | 'last-check';
 }
@@ -76,7 +76,8 @@ export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[]
     ...listFlagProblems(facts, request),
     ...listUnfinishedReleaseUpgrade(facts, nodes),
   ];
-  // Daemons are expected to be down during a rolling restart, so the run waits for its end before it judges them.
+  // While a task is restarting Ceph daemons, some of them are expected to be down. All problems are then marked as temporary (`passes`), so
+  // that the run waits for the task to end.
   const findings = clusterProblems.map((problem) =>
     toFinding(restarts.length > 0 ? { ...problem, passes: true } : problem, 'cluster', nodes),
   );
@@ -94,8 +95,8 @@ export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[]
 }
 
 /**
- * Describes the placement groups that are not clean, or returns `undefined` if there are none. `passes` is set if Ceph heals them by
- * itself. The waits after a reboot and after a daemon restart use this too.
+ * Describes the placement groups that are not clean, or returns `undefined` if there are none. The result is marked as temporary (`passes`)
+ * if Ceph is recovering them by itself. The run also uses this while it waits for Ceph after a reboot or a daemon restart.
  */
 export function findUncleanPlacementGroups({
   unsettledPgs,
@@ -108,7 +109,7 @@ export function findUncleanPlacementGroups({
   const brake = flags.find((flag) => recoveryBlockingFlags.includes(flag));
   const problem = { what: 'Ceph is not clean', seen: groups, endangers: ['stop-osds'] } as const;
   if (brake !== undefined) return { ...problem, next: `let Ceph finish moving data: ceph osd unset ${brake}` };
-  // Peering counts as healing, but Ceph raises PG_AVAILABILITY if it is stuck.
+  // Peering placement groups count as recovering, unless Ceph raises PG_AVAILABILITY, which shows that they are stuck.
   if (heals !== true || checks.includes('PG_AVAILABILITY'))
     return { ...problem, next: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
   return { ...problem, what: 'Ceph is rebalancing or recovering', next: 'no action needed; to follow the progress: ceph -s', passes: true };
@@ -136,7 +137,10 @@ function buildExternalCephFinding(why: string): CephFinding {
   return { severity: 'info', subject: 'cluster', what, seen: `no node can run Ceph daemons, and the query failed: ${why}`, next: '' };
 }
 
-/** Turns a blocker that clears by itself into a warning. It keeps `passes` only if the run will really have to wait. */
+/**
+ * Downgrades a finding about a Ceph recovery to a warning, because the run waits for the recovery later. `passes`, which marks a problem to
+ * wait for, is kept only if the finding was blocking.
+ */
 function deferUntilFirstNode({ passes, ...finding }: CephFinding): CephFinding {
   if (finding.severity === 'warning') return finding;
   return { ...finding, severity: 'warning', next: 'no action needed; the run waits for Ceph before it stops an OSD', passes: true };
@@ -181,7 +185,7 @@ function listMissingManager({ managers }: PresentCephFacts): readonly CephProble
 
 function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly string[]): readonly CephProblem[] {
   const { health, checks } = ceph;
-  // If Ceph does not say which codes are errors, any of them may be.
+  // If Ceph reports HEALTH_ERR without the severity of each health code, all raised codes are treated as errors.
   const errors = ceph.errors ?? (health === 'HEALTH_ERR' ? checks : []);
   const keyCodes = checks.filter((code) => insecureKeyCodes.includes(code));
   const relevant = checks.filter((code) => !keyCodes.includes(code) && !codesClearedByPatching.includes(code));
@@ -217,7 +221,10 @@ function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly 
   ];
 }
 
-/** Returns whether the code only summarises a fact that is judged on its own, which also works while the code is muted. */
+/**
+ * Returns whether a health code only repeats something that is checked separately, such as OSD flags or OSDs that are down. Those separate
+ * checks work even while the code is muted.
+ */
 function isJudgedDirectly(code: string, ceph: PresentCephFacts): boolean {
   if (code === 'OSDMAP_FLAGS') return ceph.flags !== undefined;
   if (code === 'OSD_FLAGS') return ceph.groupFlags !== undefined;
@@ -264,7 +271,7 @@ function listFlagProblems(ceph: PresentCephFacts, request: CephJudgementRequest)
   ];
 }
 
-/** Lists the flags of the OSD map, except the run's own and those of OSDs that are down and out. */
+/** Lists the Ceph OSD flags that are set, except `noout` flags that this run has set and flags on OSDs that are down and out. */
 function listForeignFlags(
   { flags = [], groupFlags = {}, osdStates = [] }: PresentCephFacts,
   { acceptedCodes, ownNoout }: CephJudgementRequest,
@@ -289,7 +296,10 @@ function listForeignFlags(
   return [...clusterWide, ...onGroups];
 }
 
-/** If someone has installed a new release by hand, a reboot would start its OSDs before all monitors run it. */
+/**
+ * Reports a Ceph release upgrade that someone has begun by hand. A reboot would start the node's OSDs on the new release before all
+ * monitors run that release.
+ */
 function listUnfinishedReleaseUpgrade({ release, checks }: PresentCephFacts, nodes: readonly PlannedNodeWork[]): readonly CephProblem[] {
   // OSD_UPGRADE_FINISHED means that all OSDs already run the new release, and only `require-osd-release` is missing.
   if (release === undefined || checks.includes('OSD_UPGRADE_FINISHED')) return [];

@@ -1,4 +1,4 @@
-/** Decides whether Ceph has recovered from a reboot or a daemon restart, so that the next one may begin. */
+/** Decides whether Ceph has recovered from a reboot or a daemon restart, so that the next reboot or restart may begin. */
 import {
   formatCephDaemon,
   formatCephDaemons,
@@ -20,7 +20,7 @@ export function describeUnsettledPlacementGroups({
 }
 
 /**
- * Lists what keeps these daemons from serving again.
+ * Lists the problems that show that Ceph daemons are not yet back in service after a reboot or restart.
  *
  * @param expected The daemons that were running before.
  */
@@ -35,8 +35,8 @@ export function listCephDaemonProblems(expected: readonly CephDaemon[], ceph: Pr
 }
 
 /**
- * Names the daemons that have not rejoined, if Ceph works without them, so that an administrator may accept their loss. The list is empty
- * if Ceph has any other problem, or if one of the daemons is an OSD that is still expected to hold data.
+ * Lists the daemons that have not rejoined but that Ceph can work without, so that an administrator may continue with `--accept`. The list
+ * is empty if Ceph has any other problem, or if a missing daemon is an OSD that is still expected to hold data.
  */
 export function listExpendableCephDaemons(expected: readonly CephDaemon[], ceph: PresentCephFacts): readonly string[] {
   const missing = listMissingDaemons(expected, ceph);

@@ -11,7 +11,11 @@ export interface CephProblem extends Pick<Finding, 'what' | 'seen' | 'next' | 'p
   readonly endangers: readonly CephWork[];
 }
 
-/** @param cephFsGuests The running guests that would hang without CephFS. */
+/**
+ * Lists the problems that Ceph would have while this node's daemons are stopped.
+ *
+ * @param cephFsGuests The running guests that would hang without CephFS.
+ */
 export function listCephRedundancyProblems(
   { name, work }: { readonly name: string; readonly work: readonly CephWork[] },
   ceph: PresentCephFacts,
@@ -32,7 +36,8 @@ type DaemonLocator = (type: CephDaemonType, id: string) => boolean;
 
 function listPoolProblems(node: string, { pools = [], indispensableHosts, unsettledPgs }: PresentCephFacts): readonly CephProblem[] {
   const withoutSpare = pools.filter(({ size, minSize }) => size <= minSize);
-  // A pool may have no data on this node, so Ceph's own answer is preferred. A refusal during a recovery may be temporary, though.
+  // A pool without a spare copy may have no data on this node, so it is reported unless `ok-to-stop` allows stopping the node's OSDs. If
+  // all pools have a spare copy, a refusal by `ok-to-stop` counts only while Ceph is clean, because it may be temporary during a recovery.
   const isRefused = indispensableHosts?.includes(node);
   if (withoutSpare.length > 0 ? isRefused !== false : isRefused === true && unsettledPgs === 0)
     return [
@@ -87,7 +92,9 @@ function listManagerProblems(node: string, { managers }: PresentCephFacts, isOnN
   ];
 }
 
-/** Ceph raises no health warning for a file system that has never had a standby. */
+/**
+ * Checks that CephFS stays available without this node. Ceph's health does not show this if a file system has never had a standby server.
+ */
 function listCephFsProblems(
   node: string,
   { cephFs }: PresentCephFacts,

@@ -32,8 +32,8 @@ export function orderCephRestarts(
 }
 
 /**
- * Returns why the cluster can never spare this daemon, however long a run waits. If there is no such reason, Ceph's `ok-to-stop` still
- * decides right before the restart.
+ * Returns the reason why a Ceph daemon can never be restarted without an outage, however long the run waits. Even if there is no such
+ * reason, Ceph's `ok-to-stop` command is still consulted right before the restart.
  */
 export function findCephRestartObstacle(
   { type, id }: CephDaemon,

@@ -1,4 +1,4 @@
-/** Decides whose service a step may interrupt. A live migration interrupts nothing. */
+/** Determines which nodes, guests and other machines a step may interrupt, for hooks and silences. Live migration is no interruption. */
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
@@ -22,10 +22,13 @@ import { listGuestsToStopForStorageOutage } from './storage-outage.ts';
 const rebootStepKinds: readonly NodeStepKind[] = ['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot'];
 const disruptingNodeStepKinds: readonly NodeStepKind[] = ['maintenance-on', 'drain', 'upgrade', ...rebootStepKinds];
 
-/** These steps refresh package lists or restore a machine. Any other step counts as disruptive, including kinds that are added later. */
+/**
+ * Matches the steps that only refresh package lists or bring a machine back into service. Every other kind of step, including any added in
+ * the future, is assumed to interrupt the machine.
+ */
 const harmlessMachineStepPattern = /^((.+-)?refresh|open|start|start-guests|prove|drop-snapshot)$/;
 
-/** Lists the step's own machine first, followed by the guests that the step stops or restarts. */
+/** Lists the machines that a step may interrupt: first the machine that the step works on, then the guests that it stops or restarts. */
 export function listMachinesDisruptedByStep(
   step: Step,
   cluster: ClusterState,
@@ -38,12 +41,18 @@ export function listMachinesDisruptedByStep(
   return disruptingNodeStepKinds.includes(step.kind) ? [{ kind: 'node', title: node, name: node, turn: node }, ...guests] : guests;
 }
 
-/** Returns whether the result of `listMachinesDisruptedByStep` depends on where the guests are. */
+/**
+ * Returns whether a step on a node may stop or restart guests. For such a step, the caller needs to know where each guest currently runs.
+ */
 export function mayInterruptNodeGuests(step: Step): boolean {
   return !isMachineStep(step) && ['maintenance-on', 'drain', 'maintenance-off', ...rebootStepKinds].includes(step.kind);
 }
 
-/** @param turn - The title of the machine whose update interrupts the guest. */
+/**
+ * Describes a guest that is about to be interrupted, in the form that hooks and silences use.
+ *
+ * @param turn - The display name of the node or machine whose update interrupts the guest.
+ */
 export function toDisruptedGuest(guest: GuestFacts, turn: string, config: Pick<Config, 'machines'>): DisruptedMachine {
   const { vmid, kind, node, name, tags } = guest;
   const configKey = findMachineConfigByVmid(config, vmid)?.[0];
@@ -69,7 +78,10 @@ function listStorageClients(node: string, cluster: ClusterState, config: Config)
   return listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
 }
 
-/** Each guest is listed as late as possible, because a node may turn out to need no reboot, and an upgrade can take a long time. */
+/**
+ * Lists the guests that a step on a node stops or restarts. A guest is listed only from the first step that affects it, so that its hooks
+ * and silences do not start early: the upgrade can take a long time, and the node may turn out to need no reboot.
+ */
 function listGuestsInterruptedByNodeStep(
   step: NodeStep,
   cluster: ClusterState,

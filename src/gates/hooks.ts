@@ -4,7 +4,10 @@ import { getHookSubjectId, hookRetryExitCode, type HookExecution, type HookResul
 import type { ResolvedPath } from '../model/resolved-path.ts';
 import { posixQuote } from '../model/text/posix-quote.ts';
 
-/** A guest is selected if `only` lists its VMID or it has one of the `tags`. A hook with neither setting applies to its whole scope. */
+/**
+ * Returns whether a hook applies to a machine or to the whole run. A guest matches if `only` lists its VMID or if it has one of the `tags`.
+ * A hook with neither setting applies to everything that its `for` setting names.
+ */
 export function doesHookApply({ for: scope, only, tags }: Pick<HookConfig, 'for' | 'only' | 'tags'>, subject: HookSubject): boolean {
   if (subject.kind === 'run') return scope === 'run';
   const idByScope = {
@@ -28,10 +31,10 @@ export function judgeHookResult(result: HookResult): HookVerdict {
 }
 
 /**
- * Returns whether a hook's "before" command has already allowed this disruption. Its consent ends with a pause, during which anything may
- * have changed, and with the start of the "after" command.
+ * Returns whether a hook's "before" command has already succeeded for the current update, so that it need not run again. It must run again
+ * after a pause, during which anything may have changed, and once the hook's "after" command has started.
  *
- * @param last - The latest execution of either of the hook's commands for this subject.
+ * @param last - The latest execution of the hook's "before" or "after" command for the same machine or run.
  */
 export function hasHookConsented(last: HookExecution | undefined, turn: string, resumedPauses: number): boolean {
   if (last?.end === undefined) return false;
@@ -44,10 +47,11 @@ export function hasHookConsented(last: HookExecution | undefined, turn: string, 
 }
 
 /**
- * Returns whether a hook has failed to put another machine back into service, which forbids the disruption of `subject`. A hook often takes
- * its machine out of a group that can only spare one member. Machines that go down for the same node are disrupted together anyway.
+ * Returns whether `subject` must stay up because a hook's "after" command failed to put another machine back into service. A hook often
+ * removes its machine from a group that can spare only one member at a time. The failure is ignored if both machines are interrupted by the
+ * update of the same node, because they go down together anyway.
  *
- * @param last - The latest execution of either of the hook's commands for the other machine.
+ * @param last - The latest execution of the hook's "before" or "after" command for the other machine.
  */
 export function doesFailedHookBlockDisruption(last: HookExecution, subject: HookSubject): boolean {
   if (last.end === undefined || last.outcome === undefined || last.outcome === 'paused') return false;
@@ -60,7 +64,10 @@ export interface HookProgramProblem {
   readonly fix: string;
 }
 
-/** A hook runs as root, so only root may be able to change its program or any folder on the way to it. */
+/**
+ * Returns why a hook's program must not be run, if there is a reason. Hooks run as root, so the program and all its parent folders must be
+ * writable only by root.
+ */
 export function findHookProgramProblem(program: string, { components, error }: ResolvedPath): HookProgramProblem | undefined {
   const file = components.at(-1);
   if (error !== undefined || file === undefined)

@@ -13,10 +13,12 @@ export interface OfflineNodeFacts {
 }
 
 /**
+ * Says whether a run may continue while a node is offline. Only `tolerated` allows it.
+ *
  * - `tolerated`: the node is meant to be off, and the run continues without it.
  * - `not-excluded`: the node would be tolerated if it were listed in `excluded_nodes`.
- * - `isolated`: the node is running, so the cluster has a fault.
- * - `hosts-guests`: the node has taken down guests that this run moved there.
+ * - `isolated`: the node is running but corosync has lost it, so the cluster has a fault.
+ * - `hosts-guests`: the node went offline with guests that this run had moved there.
  * - `votes-overridden`: someone has run `pvecm expected`. A rebooted node restores the configured value, and quorum may then be lost.
  */
 export type OfflineNodeVerdict = 'tolerated' | 'not-excluded' | 'isolated' | 'hosts-guests' | 'votes-unknown' | 'votes-overridden';

@@ -3,11 +3,17 @@ import { silencePlaceholderPattern, type SilenceRule } from '../config/sections/
 import type { DisruptedMachine } from '../model/run/disruption.ts';
 import { silenceAuthor, type AlertLabelMatcher, type DesiredSilence, type FiringAlert, type StoredSilence } from '../model/run/silence.ts';
 
-/** proxroll's alerts come through the exporter of its node and carry that node's `instance` label, so every silence excludes them. */
+/**
+ * Every silence excludes the alerts about proxroll itself. They carry the `instance` label of the node that exports proxroll's metrics, so
+ * a silence for that node would otherwise hide them.
+ */
 const ownAlertsExclusion: AlertLabelMatcher = { name: 'alertname', value: 'Proxroll.*', isRegex: true, isEqual: false };
 
 const leaseMinutes = 10;
-/** The time between the last renewal and the start of the reboot, and between the boot and the first renewal after it. */
+/**
+ * Extra time for silences while the node that runs proxroll reboots. It covers the gaps between the last renewal and the shutdown, and
+ * between the boot and the next renewal.
+ */
 const rebootMarginMinutes = 2;
 
 function escapeRegExp(text: string): string {
@@ -56,9 +62,10 @@ export function buildSilences(
 }
 
 /**
- * Returns how long a silence lasts unless it is renewed. Nothing renews it while the node that runs proxroll reboots.
+ * Returns how long a silence lasts unless it is renewed. The duration must cover a reboot of the node that runs proxroll, because silences
+ * cannot be renewed during that reboot.
  *
- * @param ownRebootMinutes - The timeout for that reboot if it is about to happen.
+ * @param ownRebootMinutes - The timeout for that reboot, if it is about to happen.
  */
 export function getSilenceLeaseMs(ownRebootMinutes = 0): number {
   return Math.max(leaseMinutes, ownRebootMinutes + rebootMarginMinutes) * 60_000;
@@ -79,8 +86,9 @@ export function planSilenceChanges(desired: readonly DesiredSilence[], existing:
 }
 
 /**
- * Returns whether the silences still hide an alert that began during the disruption. Prometheus resolves such an alert only a scrape and an
- * evaluation after the machine has recovered, so ending the silences sooner would send the notification after all.
+ * Returns whether the silences still hide an alert that began while the machine was being updated or rebooted. Prometheus needs another
+ * scrape and rule evaluation to resolve the alert after the machine has recovered. Ending the silences before then would send a
+ * notification.
  */
 export function hidesDisruptionAlert(
   silences: readonly DesiredSilence[],

@@ -25,7 +25,7 @@ export function assessVolumeRebootRisk(system: RedundancySystem, { members }: Re
       return assessDrbdResource(members);
     case 'glusterfs':
       return assessGlusterVolume(members);
-    // Each node has its own paths, so its reboot takes none away from the other nodes.
+    // Each node has its own multipath connections, so rebooting one node does not remove any path from the other nodes.
     case 'multipath':
       return hasMember(members, 'failed') ? 'degraded' : 'none';
   }
@@ -41,7 +41,10 @@ function assessDrbdResource(members: readonly VolumeMember[]): VolumeRebootRisk 
   return hasMember(peers, 'failed') && workingPeers.length * 2 <= members.length ? 'quorum' : 'degraded';
 }
 
-/** Bricks are often addressed through a storage network and cannot be matched to nodes, so any failed brick counts against every node. */
+/**
+ * Assesses the risk of a reboot for a GlusterFS volume. Bricks are often addressed through a storage network and cannot be matched to
+ * nodes, so a failed brick is treated as a quorum risk for the reboot of any node.
+ */
 function assessGlusterVolume(bricks: readonly VolumeMember[]): VolumeRebootRisk {
   if (hasMember(bricks, 'failed')) return 'quorum';
   if (hasMember(bricks, 'syncing')) return 'syncing';
@@ -67,16 +70,16 @@ export function buildRedundancyBaseline(storages: readonly RedundantStorageFacts
 export interface RedundancyShortfall {
   readonly system: RedundancySystem;
   readonly problem: string;
-  /** True if the volume will reach its baseline once the running sync has finished. */
+  /** True if the volume will have as many healthy copies as before the patching once the running sync has finished. */
   readonly isHealing: boolean;
   /**
    * Names a multipath device and its number of working paths, such as `mpatha.1`. It is set only if the device still works or has been
-   * removed, because only then may an administrator accept the shortfall.
+   * removed, because only then may an administrator override the missing paths with `--accept`.
    */
   readonly remainingPaths?: string;
 }
 
-/** Lists the volumes that have fewer healthy members than before. A state that cannot be read counts as a shortfall. */
+/** Lists the volumes that have fewer healthy copies or paths than before the node was patched. An unreadable state is reported too. */
 export function listRedundancyShortfalls(
   node: string,
   baseline: readonly VolumeBaseline[],

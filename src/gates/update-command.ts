@@ -1,4 +1,4 @@
-/** Decides what the end of an `update` command means for its machine. */
+/** Decides from the way a machine's `update` command ended whether the update ran, was declined or failed. */
 
 export type UpdateCommandEnd =
   | { readonly kind: 'exited'; readonly exitCode: number }

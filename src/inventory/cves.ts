@@ -1,4 +1,4 @@
-/** Adds CVEs to the inventory: those that the pending updates name, and how far earlier fixes have got. */
+/** Adds CVEs to the inventory: those that pending updates fix, and whether earlier fixes are now installed or in use. */
 import type { HostShell } from '../clients/core/command.ts';
 import { readChangelogCache } from '../engine/cves/changelog-cache.ts';
 import { readCodeInUse } from '../engine/cves/code-in-use.ts';
@@ -13,7 +13,7 @@ import type { Ports } from '../ports/ports.ts';
 import { readKeptBackChanges } from './kept-back.ts';
 
 export interface MachineCves {
-  /** What the changelogs of the pending updates name. An update whose changelog was never requested has no entry. */
+  /** The CVE ids in the changelogs of the pending updates. An update whose changelog was never requested has no entry. */
   readonly changelogs: readonly SourceUpdateCves[];
   readonly fixes: readonly CveFix[];
 }
@@ -38,7 +38,8 @@ export async function readMachineCves(
     : await readCachedCves(ports.store, machine, changes);
   const nowMs = ports.clock.now();
   const offered = listPendingCveFixes(changelogs, nowMs);
-  // With `upgrade: security`, a run can read a changelog and install its package between two refreshes.
+  // Changelogs that were cached since the last inventory refresh are included. With `upgrade: security`, a run can read a changelog and
+  // install the package before any refresh has seen the update as pending.
   const readSince = (await readChangelogCache(ports.store, machine)).filter(
     ({ readAtMs }) => readAtMs > (previous?.reading?.readAtMs ?? 0),
   );

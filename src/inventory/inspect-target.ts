@@ -51,7 +51,11 @@ export interface InspectedTarget {
   readonly patchStatus?: Omit<MachinePatchStatus, 'stage'> | undefined;
 }
 
-/** @throws ShellError if the machine stops responding during the inspection. */
+/**
+ * Inspects one node, guest or machine and returns its inventory row.
+ *
+ * @throws ShellError if the machine stops responding during the inspection.
+ */
 export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InspectedTarget> {
   if (target.kind === 'listed-only') return { row: target.row };
   return target.kind === 'node' ? { row: await inspectNode(target, context) } : inspectGuestOrMachine(target, context);
@@ -69,7 +73,7 @@ async function inspectNode(
     undefined,
   );
   const row = { ...(fetchLists ? await refreshLists(listed, hostShell, aptUpdateArgv(), runtime) : listed), ...omitUndefined({ release }) };
-  // The node's facts list only the selected updates. All updates are in the cache that the discovery of the cluster has filled.
+  // `node` lists only the updates that the configuration selects. The full list comes from the cache that cluster discovery has filled.
   const [{ pending, aptHolds, fetched }, { updatedAtMs }] = await Promise.all([
     readPackageState(hostShell),
     runQueries(hostShell, { updatedAtMs: lastAptUpdateTimeQuery }),
@@ -112,7 +116,8 @@ async function inspectGuestOrMachine(
   const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
   const { system, observed } = inspection;
   const nonApt = nonAptDistributions.find(({ family }) => system?.family.includes(family));
-  // Only the inspection shows whether this is a system whose package manager proxroll may use, so it comes first and is then repeated.
+  // The machine has to be inspected before its package lists are refreshed, because only the inspection shows whether proxroll may use its
+  // package manager. It is inspected again after the refresh.
   if (fetchLists && observed !== undefined) {
     const refreshed = await refreshLists(target.row, hostShell, nonApt?.refreshArgv ?? aptUpdateArgv(), runtime);
     return inspectGuestOrMachine({ ...target, row: refreshed }, { ...context, fetchLists: false });
@@ -160,7 +165,10 @@ function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection
   return due && { machine: machine.title, ...due, restartLeft };
 }
 
-/** Refreshes the package lists and records the attempt in the row. If another process holds the lock, the lists are left to it. */
+/**
+ * Refreshes the package lists and records the attempt in the row. If another process holds the package manager's lock, the row is
+ * unchanged.
+ */
 async function refreshLists(row: InventoryRow, hostShell: HostShell, argv: Argv, { ports }: Runtime): Promise<InventoryRow> {
   const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
   if (result.known && result.value?.passes === true) return row;
@@ -181,7 +189,8 @@ function describePackages(
   const selected = upgrade === 'security' ? new Set(selectSecurityUpdates(available, upgrade_also)) : undefined;
   const updates = available.changes.map((change) => {
     const { name, from, to } = change;
-    // A new package is never selected by name, because it is installed only as a dependency.
+    // A package that is not installed yet is not marked as skipped by `upgrade: security`, because it is only ever installed as a
+    // dependency.
     const isSkipped = upgrade === 'none' || (selected !== undefined && from !== undefined && !selected.has(`${name}=${to}`));
     return {
       name,
@@ -196,7 +205,10 @@ function describePackages(
   return { readAtMs: nowMs, updates, keptBack: available.keptBack };
 }
 
-/** The support of a Proxmox Backup Server ends long before that of the Debian release beneath it, so the product's date counts. */
+/**
+ * Reads a machine's release and its end of support. For Proxmox Backup Server the product's own date is used, because its support ends long
+ * before that of the underlying Debian release.
+ */
 async function readRelease(machine: MachineToPatch, name: string, hostShell: HostShell, distroInfo: SupportEndDates): Promise<Release> {
   if (machine.product === applianceProductsByMachineKind.pbs) {
     const version = valueOrDefault(await tryQuery(hostShell, installedPackagesQuery), undefined)?.[backupServerPackage];

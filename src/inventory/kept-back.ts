@@ -5,7 +5,10 @@ import { tryQuery } from '../clients/core/query.ts';
 import type { PackageVersionChange } from '../model/cves/source-updates.ts';
 import { stripArchitecture } from '../model/packages/package-set.ts';
 
-/** A package whose versions cannot be read is left out. The inventory counts it as an update of an unknown class in any case. */
+/**
+ * Reads the versions of the updates that apt keeps back. A package whose versions cannot be read is omitted here, but the inventory still
+ * counts it as an update of unknown class.
+ */
 export async function readKeptBackChanges(hostShell: HostShell, names: readonly string[]): Promise<readonly PackageVersionChange[]> {
   if (names.length === 0) return [];
   const installed = await tryQuery(hostShell, installedSourceVersionsQuery);

@@ -31,7 +31,7 @@ export interface CollectedInventory {
 }
 
 const maxConcurrentInspections = 16;
-/** Every run ends with a refresh, so a stored inventory can lack only the last few runs. */
+/** How many recent runs are read to update the inventory. A few are enough, because every run ends by refreshing the inventory. */
 const maxRunsSinceRefresh = 3;
 
 /** Builds the current inventory without storing it. A machine that fails gets a row with the reason. A damaged inventory is replaced. */
@@ -56,7 +56,8 @@ export async function collectInventory(
 
   const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
     const stored = previousRows.get(getInventoryRowId(target.row));
-    // A different name means that the VMID may now belong to another guest. A guest that is no longer enrolled loses its old data.
+    // The stored row is discarded if the name has changed, because the VMID may now belong to another guest. It is also discarded if the
+    // guest is no longer configured for patching.
     const previousRow = stored?.name === target.row.name && target.row.enrolled ? stored : undefined;
     const listed = addRunRecords(target.row, previousRow, history, listRefreshes);
     const release = await slots.acquire();
@@ -125,13 +126,13 @@ function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap<string
     const state = run.steps.get(id);
     if (state?.status === 'done') attempts.set(node, { atMs: state.endedAtMs });
     else if (state?.status === 'in-flight') attempts.set(node, { atMs: state.startedAtMs, error });
-    // The unfinished steps of a machine are dropped when it fails.
+    // If the run has no record of the refresh step, the refresh failed: a machine's unfinished steps are removed when the machine fails.
     else if (state === undefined) attempts.set(node, { atMs: run.lastAtMs, error });
   }
   return attempts;
 }
 
-/** A table that cannot be read is left out, because the built-in dates then apply. */
+/** Reads the end-of-support dates from `distro-info-data` on the local node. If a file is unreadable, the built-in dates apply instead. */
 async function readDistroInfo({ ports }: Runtime, { ownNode }: ClusterState): Promise<SupportEndDates> {
   const localShell = { shell: ports.shell, host: { name: ownNode, own: true } };
   const tables = await runQueryList(localShell, [distroInfoQuery('debian'), distroInfoQuery('ubuntu')]);

@@ -1,4 +1,4 @@
-/** Keeps a plan from reporting "nothing to do" for a machine whose package lists are too old to show that. */
+/** Prevents a plan from reporting "nothing to do" for a machine whose package lists are so old that they may hide updates. */
 import { readPackageListsFetchedAtMs } from '../clients/apt/package-lists.ts';
 import { readInventory } from '../engine/inventory/inventory-file.ts';
 import type { Runtime } from '../engine/runtime.ts';

@@ -15,7 +15,7 @@ import { skipGuestsWithoutBackup } from '../stages/os-patching/create-stage.ts';
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine.ts';
 import { findNodeSkipReason } from '../stages/pve/plan/plan.ts';
 
-/** `row` holds what is known without contacting the machine. */
+/** A machine that belongs in the inventory. `row` holds what is known about it without contacting it. */
 export type InventoryTarget = { readonly row: InventoryRow } & (
   | { readonly kind: 'node'; readonly host: Host; readonly node: NodeFacts }
   | { readonly kind: 'machine'; readonly host: Host; readonly machine: MachineToPatch }
@@ -77,7 +77,9 @@ function listWithoutContact(row: InventoryRow, reason: SkipReason): InventoryTar
   return { kind: 'listed-only', row: { ...addSkipReason(row, reason), readError: reason.why } };
 }
 
-/** A reason that the row has already is kept, because a run would report that one. */
+/**
+ * Adds the reason why a run would skip the machine. If the row already has a reason, that reason is kept, because a run would report it.
+ */
 export function addSkipReason(row: InventoryRow, reason: SkipReason | undefined): InventoryRow {
   return reason === undefined ? row : { skipReason: { why: reason.why, ...omitUndefined({ fix: reason.lift }) }, ...row };
 }

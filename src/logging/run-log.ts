@@ -60,7 +60,10 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
   return [line, ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))]), ...formatNewAcceptances(event)];
 }
 
-/** An event lists all acceptances of the run, and those that it adds share the latest time. */
+/**
+ * Formats the findings that were newly accepted with `--accept`. The event lists every finding accepted during the run, so the new ones are
+ * recognised by having the latest timestamp.
+ */
 function formatNewAcceptances(event: RunEvent): readonly RunLogLine[] {
   const accepted = 'accepted' in event ? (event.accepted ?? []) : [];
   return accepted
@@ -209,7 +212,7 @@ function formatCaller({ by }: { readonly by?: string }): string {
 export function formatStepProgress(state: RunState): string {
   const steps = [...state.steps.values()];
   const inFlight = steps.filter((step) => step.status === 'in-flight').length;
-  // The rows include the steps of machines whose turn has not begun, so the totals are those that `proxroll status` shows.
+  // The rows include the steps of machines that the run has not started on yet, so the totals match those of `proxroll status`.
   const rows = buildMachineStatusRows(state);
   const done = rows.reduce((sum, row) => sum + row.stepsDone, 0);
   const total = rows.reduce((sum, row) => sum + row.steps.length, 0);

@@ -6,8 +6,8 @@ import { assessInventory } from '../model/inventory/status.ts';
 import type { ClusterMetrics } from '../model/metrics.ts';
 
 /**
- * Adds the status of every enrolled machine. If a machine's data is not current, its counts of 0 pending packages are removed, because
- * they would look healthy.
+ * Adds the status of every machine that is configured for patching. If a machine's data is out of date, a count of 0 pending packages is
+ * omitted, because it would make the machine look up to date.
  */
 export function addInventoryToMetrics(metrics: ClusterMetrics, inventory: Inventory, config: Config, nowMs: number): ClusterMetrics {
   const updates = assessInventory(inventory, nowMs)

@@ -45,7 +45,7 @@ export interface SshShellOptions {
   /** Accepts a host key signature with SHA-1. This is only set for network devices. */
   readonly allowSha1?: boolean;
   readonly port?: number;
-  /** Returns the port of a cluster node. It takes precedence over `port`. */
+  /** Returns the SSH port of a cluster node. If this function is given, its result takes precedence over `port`. */
   readonly getNodePort?: (node: string) => number;
   readonly connectTimeoutMs?: number;
   readonly keepaliveMs?: number;

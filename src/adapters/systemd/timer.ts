@@ -1,4 +1,4 @@
-/** Implements the `RunTimer` port with the systemd of this machine. It needs neither Proxmox VE nor, for reading, root. */
+/** Implements the `RunTimer` interface with the local systemd. Proxmox VE is not required, and reading the timer does not require root. */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { HostShell } from '../../clients/core/command.ts';
@@ -34,8 +34,8 @@ export function createSystemdRunTimer(shell: Shell): RunTimer {
       // systemd would ignore an expression that it cannot parse, such as one with an unknown time zone, and the timer would never fire.
       for (const calendar of calendars) await runQuery(local, calendarStartsQuery(calendar));
       const { isActive } = await runQuery(local, timerUnitQuery);
-      // A running timer applies a new schedule from the time it was started or last fired. If a start lies between then and now, it would
-      // begin a run immediately, so the timer is stopped for the change.
+      // A running timer evaluates a new schedule from the time when it was started or last fired. If the new schedule was due at any point
+      // since then, systemd would start a run immediately. The timer is therefore stopped while its schedule is changed.
       if (isActive) await controlTimer(local, 'stop');
       try {
         await writeDropIn(calendars);

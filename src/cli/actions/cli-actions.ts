@@ -82,7 +82,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     },
     plan: async ({ nodes, onRefresh }) => {
       const planned = await discoverClusterAndBuildPlan(withoutMaintenanceWindows(runtime), nodes, onRefresh);
-      // The web UI offers to start the newest full plan, so a trial with another configuration file must not count as one.
+      // The web UI offers to start the newest full plan. A plan made with a non-default configuration file is only a trial, so it is not
+      // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
       const isFullPlan = !isTrial && nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
       await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);

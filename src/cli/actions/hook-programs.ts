@@ -1,4 +1,4 @@
-/** Checks the programs of the configured hooks for `proxroll config check`. A run repeats this check before every call. */
+/** Checks for `proxroll config check` that each hook's program exists and is safe to run. A run repeats this check before every call. */
 import { runQuery } from '../../clients/core/query.ts';
 import { resolvedPathQuery } from '../../clients/linux/namei.ts';
 import type { ConfigProblem } from '../../config/load.ts';

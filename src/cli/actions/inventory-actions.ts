@@ -29,8 +29,9 @@ export function createInventoryActions(
 }
 
 /**
- * Newer package lists would change what a run installs, so they are not fetched while a plan is being executed. An approval is no such
- * reason, because the scheduled run refreshes the lists itself before it compares its plan with the approved one.
+ * Returns the reason why the package lists must not be refreshed now, if there is any. Refreshing them while a run is in progress would
+ * change what the run installs. An approved plan does not prevent a refresh, because the scheduled run refreshes the lists anyway before it
+ * compares its own plan with the approved plan.
  */
 async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
   if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';

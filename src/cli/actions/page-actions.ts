@@ -109,7 +109,7 @@ async function isApprovalNeeded(session: CliSession): Promise<boolean> {
   return timer === 'approved-plans' && (await (await session.connectForRecords()).getNextTimerStart()) !== undefined;
 }
 
-/** The plan is made last, so that it matches the package lists that a run would use. */
+/** Refreshes the inventory and then builds a plan. In this order, the plan is based on the package lists that a run would use. */
 async function checkForUpdates(actions: CliActions): Promise<WebUiActionResult> {
   await actions.refreshInventory();
   await buildFreshPlan(actions);

@@ -6,7 +6,7 @@ import { printRunOutcome } from '../run-outcome.ts';
 import type { DemoOptions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
 
-/** A run in the browser is slower, to leave time for pressing its buttons. */
+/** The default simulation speeds. The web demo is slower than the terminal demo, so that the user has time to press its buttons. */
 const defaultSpeeds = { terminal: 60, web: 15 };
 
 export function addDemoCommand(program: Command, session: CliSession): void {

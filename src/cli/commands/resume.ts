@@ -39,7 +39,10 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** The cluster is only inspected if an id is not among the causes of the pause, because that takes several seconds. */
+/**
+ * Describes the findings that `--accept` accepts when a run is resumed. Checking the cluster takes several seconds, so the check is skipped
+ * if every id names a finding that caused the pause.
+ */
 async function describeAcceptances(accept: readonly string[], state: RunState, actions: CliActions): Promise<readonly string[]> {
   const causes = (state.phase === 'paused' ? state.paused?.acceptable : undefined) ?? [];
   const areAllCauses = accept.every((id) => causes.some((cause) => cause.id === id));

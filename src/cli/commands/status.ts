@@ -35,7 +35,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const notes = [
         ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
-        // During a run the inventory is out of date, and the run's progress says more.
+        // The inventory summary is omitted during a run, because it is out of date and the run's progress is more informative.
         ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions())]),
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.

@@ -8,12 +8,14 @@ import { HttpRequestError, type HttpClient, type HttpResponse } from '../../port
 import { parseJsonResponse, WebServiceError } from '../core/web-service.ts';
 
 const requestTimeoutMs = 10_000;
-/** A large site has thousands of alerts, and Alertmanager also lists the silences that expired in the last five days. */
+/**
+ * The limit is high because a large site has thousands of alerts, and Alertmanager also lists silences that expired in the last five days.
+ */
 const maxResponseLength = 32 * 1024 * 1024;
 const suggestedFix = 'check that Alertmanager is running, and check the alertmanager setting';
 
 const timeSchema = z.string().refine((text) => Number.isFinite(Date.parse(text)));
-/** An id becomes part of a URL. */
+/** A silence id is inserted into request URLs, so only URL-safe characters are accepted. */
 const silenceIdSchema = z.string().regex(/^[\w-]{1,100}$/);
 const statusSchema = z.object({ uptime: timeSchema });
 const silencesSchema = z.array(
@@ -32,7 +34,7 @@ const alertsSchema = z.array(
     status: z.object({ silencedBy: z.array(z.string()).nullable() }),
   }),
 );
-/** The body of an error is a JSON string, except that a request that violates the API's schema is answered with an object. */
+/** Alertmanager normally sends an error as a JSON string. If the request violates the API's schema, it sends an object with a `message`. */
 const errorSchema = z.union([z.string(), z.object({ message: z.string() }).transform(({ message }) => message)]);
 
 /** Every method throws a `WebServiceError` if it does not get the expected response. */
@@ -61,9 +63,10 @@ export class AlertmanagerClient {
     return silences.flatMap(({ status, ...silence }) => (status.state === 'expired' ? [] : [silence]));
   }
 
-  /** Creates a silence, or moves the end of the `stored` one. */
+  /** Creates a silence that ends at `endsAtMs`. If `stored` is given, the end time of that existing silence is updated instead. */
   async saveSilence(silence: DesiredSilence, endsAtMs: number, stored?: StoredSilence): Promise<void> {
-    // Alertmanager replaces a start in the past with its own time, so a new silence is active at once even if the clocks differ.
+    // Alertmanager replaces a start time in the past with its own current time. A new silence is therefore active at once, even if
+    // Alertmanager's clock differs from the local clock.
     const startsAt = stored?.startsAt ?? '2000-01-01T00:00:00.000Z';
     const body = { ...silence, id: stored?.id, createdBy: silenceAuthor, startsAt, endsAt: new Date(endsAtMs).toISOString() };
     parseOrThrow(await this.#send('POST', 'silences', JSON.stringify(body)), z.object({ silenceID: z.string() }), 'the id of a silence');

@@ -11,9 +11,10 @@ import { rawQuery, type Query } from '../core/query.ts';
 export const changelogScriptExitCodes = { noSpace: 90, notInArchive: 91 } as const;
 
 /**
- * Prints a changelog down to the header of the installed version. An archive that apt has not cached is downloaded into a temporary folder,
- * which takes no lock, and nothing is unpacked to disk. Native packages call the file `changelog.gz`; in other packages that name belongs
- * to the upstream changelog. Source: `man apt-get` (download, changelog), seen with apt 2.6.
+ * Prints a changelog from the top down to the entry header of the installed version. If apt has not cached the .deb file, the script
+ * downloads it into a temporary folder. This needs no apt lock, and nothing is unpacked to disk. Only Debian-native packages call their
+ * Debian changelog `changelog.gz`; in other packages that file is the upstream changelog. Source: `man apt-get` (download, changelog), seen
+ * with apt 2.6.
  */
 export const changelogScript = `method=$1 package=$2 archive_prefix=$3 needed_kib=$4 installed_version=$5
 print_new_entries() {
@@ -59,7 +60,10 @@ export interface ChangelogRequest {
 export interface ChangelogResult {
   /** The entries that are newer than the installed version. */
   readonly entries: QueryResult<string>;
-  /** True if the changelog could not be fetched, so a later attempt may succeed. A defect in the changelog itself is permanent. */
+  /**
+   * True if fetching the changelog failed, in which case a retry may succeed. A defect in the changelog itself is permanent, so it is not
+   * worth a retry.
+   */
   readonly isTransient: boolean;
 }
 
@@ -79,7 +83,7 @@ export function changelogQuery({ change: { name, to }, archiveBytes, sinceVersio
       exitCode === changelogScriptExitCodes.noSpace ? 'too little free space in /var/cache/apt to download it' : extractAptError(stderr);
     return { entries: unknownValue(why), isTransient: true };
   });
-  // The parser compares the size of the output with the limit, so the output must reach it unchanged.
+  // Long lines must not be shortened, because the parser detects a truncated changelog by comparing the output size with the size limit.
   return { ...query, keepsLongLines: true };
 }
 

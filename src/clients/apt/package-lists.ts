@@ -5,8 +5,8 @@ import { errorToUnknownQueryResult, matchOutputOrThrow, runQueries, textQuery, t
 import { fetchedRepositoriesQuery } from './apt-get.ts';
 
 /**
- * Returns when `apt-get update` last ran, successfully or not. The lists themselves do not show this, because apt leaves a list untouched
- * if the repository has not changed. Its download folder is modified by every update (seen with apt 2.6).
+ * Returns when `apt-get update` last ran, successfully or not. The time is taken from apt's download folder, which every update modifies
+ * (seen with apt 2.6). The list files are unsuitable, because apt leaves a list untouched if its repository has not changed.
  */
 export const lastAptUpdateTimeQuery: Query<number> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%Y', '/var/lib/apt/lists/partial'),
@@ -20,7 +20,7 @@ export function getPackageListsFetchedAtMs({ fetched, updatedAtMs }: QueryResult
   return fetched.known && updatedAtMs.known ? updatedAtMs : unknownValue('the age of its package lists is unknown');
 }
 
-/** The result is unknown if the host does not respond, or does not use apt. */
+/** Reads when the host last fetched its apt package lists. The result is unknown if the host does not respond or does not use apt. */
 export function readPackageListsFetchedAtMs(hostShell: HostShell): Promise<QueryResult<number>> {
   return runQueries(hostShell, packageListAgeQueries).then(getPackageListsFetchedAtMs, errorToUnknownQueryResult);
 }

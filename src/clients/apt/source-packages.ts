@@ -39,7 +39,8 @@ export function availablePackagesQuery(specs: readonly string[]): Query<readonly
         .map((stanza) => {
           const readField = (field: string) => new RegExp(`^${field}: (.*)$`, 'm').exec(stanza)?.[1];
           const [name = '', version = '', size = '0'] = ['Package', 'Version', 'Size'].map(readField);
-          // The field is missing if the source has the package's name, and has no version if that is the package's version.
+          // apt omits the `Source` field if the source package has the same name as the binary package. It omits the version within that
+          // field if both packages have the same version.
           const [, source = name, sourceVersion = version] = /^(\S+)(?: \((\S+)\))?$/.exec(readField('Source') ?? '') ?? [];
           if (
             !isValidPackageChange({ name, to: version }) ||

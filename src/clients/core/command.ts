@@ -129,7 +129,9 @@ export const commandTimeoutsMs = {
   journal: 60_000,
   /** zpool may block on an unresponsive disk. */
   zpool: 60_000,
-  /** This covers DRBD, multipath and GlusterFS. GlusterFS inspects every file that may need healing before it answers. */
+  /**
+   * The timeout for DRBD, multipath and GlusterFS status commands. GlusterFS is slow, because it inspects every file that may need healing.
+   */
   storageRedundancy: 60_000,
   /** ceph waits 10 s for its monitors and may hang after that. */
   ceph: 45_000,

@@ -11,11 +11,12 @@ import { textQuery, type Query } from '../core/query.ts';
 import { escapeDollarSignsForSystemd } from './sandbox.ts';
 
 /**
- * Supervises the command. Its arguments are the path prefix of its files, the output limit in bytes, the timeout in seconds, and the
- * command. It appends `exit CODE`, `timeout`, `flood` or `left NAME` to the result file.
+ * This shell script runs a hook's command and records how it ended. The arguments are the path prefix for the script's files, the output
+ * limit in bytes, the timeout in seconds, and the command. The script appends `exit CODE`, `timeout`, `flood` (too much output) or `left
+ * NAME` (a process was left running) to the result file.
  *
  * The script never has to kill the command, because systemd stops every process of the unit once the script has ended. `mkfifo` fails if
- * the unit is started a second time, so that a repeated request cannot repeat the command.
+ * the unit is started a second time, so a repeated start request cannot run the command twice.
  */
 export const hookSupervisorScript = `files=$1 limit=$2 seconds=$3
 shift 3
@@ -49,7 +50,7 @@ export interface HookUnit {
   readonly timeoutMs: number;
 }
 
-/** systemd stops the unit this long after its timeout, in case the supervising script has failed to end it. */
+/** systemd stops a hook's unit this long after the hook's timeout, in case the supervising script has not exited by then. */
 export const hookUnitGraceMs = 60_000;
 
 const getFilePrefix = (unit: string) => `/run/${unit}`;
@@ -95,7 +96,10 @@ export function hookCompletionQuery(unit: string): Query<HookCompletion> {
   );
 }
 
-/** A command that is being stopped may still report an exit code, so the first of `timeout` and `exit` counts. */
+/**
+ * Parses the lines of a hook's result file. A command that timed out may still report an exit code while it is being stopped, so whichever
+ * of the `timeout` and `exit` lines comes first determines the result.
+ */
 function parseResult(facts: readonly string[]): HookResult {
   if (facts.includes('flood')) return { kind: 'too-much-output' };
   const first = facts.find((line) => /^(timeout|exit \d{1,3})$/.test(line));

@@ -18,7 +18,7 @@ export const osVersionQuery: Query<OsVersion> = textQuery(
   },
 );
 
-/** These columns give the ends of free security support. The later columns are paid extensions. */
+/** These CSV columns hold the dates on which free security support ends. The columns after them describe paid extended support. */
 const supportEndColumns = ['eol', 'eol-lts', 'eol-server'];
 
 /** Reads a table of the `distro-info-data` package. The result is empty if the package is not installed. */

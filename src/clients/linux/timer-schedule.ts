@@ -54,13 +54,13 @@ function listValues(text: string, key: string): readonly string[] {
   return nonEmptyLines(text).flatMap((line) => (line.startsWith(`${key}=`) && line !== `${key}=` ? [line.slice(key.length + 1)] : []));
 }
 
-/** Lists the next times at which a calendar expression is due. A thousand of them cover a whole month even for an hourly timer. */
+/** Lists the next 1000 times at which a systemd calendar expression is due, which covers a whole month even for an hourly timer. */
 export function calendarStartsQuery(calendar: string): Query<readonly number[]> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.systemd, 'systemd-analyze', 'calendar', '--iterations=1000', '--', calendar),
     (text, source) => {
       if (!text.includes('Next elapse:')) throw createUnparsableOutputError(source, 'the next start', text);
-      // Every start has one line in UTC, whatever the time zone of the machine is.
+      // For each start time, `systemd-analyze` prints exactly one line in UTC, regardless of the machine's time zone.
       const times = [...text.matchAll(/: \w{3} (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC$/gm)];
       return times.map(([, date = '', time = '']) => Date.parse(`${date}T${time}Z`));
     },

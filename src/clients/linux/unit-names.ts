@@ -43,7 +43,11 @@ export function guestOperationUnitName(vmid: number, run: string, attempt: numbe
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-${attempt}`;
 }
 
-/** @param number The position of the command among all hook commands of the run. */
+/**
+ * Returns the name of the transient systemd unit that runs one hook command.
+ *
+ * @param number - The position of the command among all hook commands of the run.
+ */
 export function hookUnitName(run: string, number: number): string {
   return `${unitNameBuilder('hook')(run)}-${number}`;
 }

@@ -4,8 +4,8 @@ import { splitAndSortList } from '../core/lenient-json.ts';
 import { optionalFileQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 
 /**
- * Checks whether the cluster runs its own Ceph. Run no other Ceph query if it does not. A ceph.conf without a monitor is left over from an
- * unfinished setup, because `pveceph` writes `mon_host` when it creates the first monitor.
+ * Checks whether the cluster runs its own Ceph. If it does not, callers must not run any other Ceph query. A ceph.conf that names no
+ * monitor is left over from an unfinished setup, because `pveceph` writes `mon_host` when it creates the first monitor.
  */
 export const cephConfiguredQuery: Query<boolean> = configQuery(false, (text) =>
   /^[ \t]*(mon[ _-]host[ \t]*=[ \t]*[^\s#;]|\[mon\.)/m.test(text),

@@ -24,7 +24,7 @@ const serverSchema = z
 function compileLabelPattern(pattern: string): RegExp | undefined {
   if (/\(\?<?[=!]|\\[1-9]/.test(pattern)) return undefined;
   try {
-    // JavaScript lacks inline flags such as `(?i)`, which make no difference to the validity of the rest.
+    // Inline flags such as `(?i)` are removed, because JavaScript does not support them. They do not affect whether the pattern is valid.
     const source = pattern.replaceAll(silencePlaceholderPattern, 'x').replaceAll(/\(\?[imsU]+\)|(?<=\(\?)[imsU]+(?=:)/g, '');
     return new RegExp(`^(?:${new RegExp(source).source})$`);
   } catch {

@@ -125,9 +125,9 @@ export const receiverSchema = z.discriminatedUnion(
 export type ReceiverConfig = z.infer<typeof receiverSchema>;
 
 /**
- * By default, root gets a mail a day before a timer run, about every problem, and at the end of a run. Only the reboot of the node that
- * runs proxroll is announced, because on a single node that mail is the only explanation if the node never returns. Proxmox VE forwards
- * root's mail to its own notification targets.
+ * By default, root gets an email a day before a scheduled run, for every problem, and at the end of a run. Reboots are announced only for
+ * the node that runs proxroll: if a standalone node never comes back, that email is the only explanation. Proxmox VE forwards root's mail
+ * to its own notification targets.
  */
 export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
   root: {

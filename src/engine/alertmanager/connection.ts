@@ -1,4 +1,4 @@
-/** Connects to the configured Alertmanager and reads what the alert gate needs. */
+/** Connects to the configured Alertmanager and reads the firing alerts that may have to delay the patching of a node. */
 import { AlertmanagerClient } from '../../clients/alertmanager/api.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
@@ -9,7 +9,11 @@ import type { Runtime } from '../runtime.ts';
 
 type AlertmanagerRuntime = Pick<Runtime, 'config' | 'ports' | 'logins'>;
 
-/** @throws WebServiceError if no Alertmanager is configured, or if its credentials could not be read. */
+/**
+ * Creates a client for the configured Alertmanager.
+ *
+ * @throws WebServiceError if no Alertmanager is configured, or if its credentials could not be read.
+ */
 export function connectToAlertmanager({ config, logins, ports }: AlertmanagerRuntime): AlertmanagerClient {
   const settings = getAlertmanagerConfig(config);
   if (settings === undefined) throw new WebServiceError('refused', 'the alertmanager setting has been removed', 'no action needed');
@@ -20,7 +24,11 @@ export function connectToAlertmanager({ config, logins, ports }: AlertmanagerRun
   return new AlertmanagerClient(server, credentials, ports.http);
 }
 
-/** @param names - The names of the alerts to look for. */
+/**
+ * Reads which of the named alerts are firing, and how long Alertmanager has been running.
+ *
+ * @param names - The names of the alerts to look for.
+ */
 export async function readAlertmanagerFacts(
   names: readonly string[],
   runtime: AlertmanagerRuntime,
@@ -30,7 +38,8 @@ export async function readAlertmanagerFacts(
     const askedAtMs = runtime.ports.clock.now();
     const blockingAlerts =
       names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences());
-    // The start time is read last, so that a restart between the requests cannot make an empty list look trustworthy.
+    // Alertmanager forgets its alerts when it restarts. Its start time is read after the alerts, so that a restart between the two requests
+    // is noticed and an empty alert list is not trusted.
     return knownValue({ blockingAlerts, uptimeMs: askedAtMs - (await client.readStartTimeMs()) });
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;

@@ -1,6 +1,7 @@
 /**
- * Silences the alerts of disrupted machines. The journal says which silences should exist, and `reconcileSilences` makes Alertmanager match
- * it. That one operation creates, renews and ends silences, and repairs them after a crash of either program. No failure stops the run.
+ * Silences a machine's alerts in Alertmanager while the run updates, shuts down or reboots the machine. The run's journal lists the
+ * silences that should exist, and `reconcileSilences` makes Alertmanager match that list. That function creates, renews and ends silences,
+ * and repairs them after a crash of proxroll or Alertmanager. An Alertmanager failure never stops the run.
  */
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getMachineSshTarget } from '../../config/machine-settings.ts';
@@ -15,11 +16,13 @@ import { retractRunWarning } from '../steps/unresponsive-hosts.ts';
 import { connectToAlertmanager } from './connection.ts';
 
 interface SilenceState {
-  /** Reconciliations run one after another, because machines are patched concurrently while the renewal runs in the background. */
+  /** Makes silence updates run one at a time. Otherwise concurrently patched machines and the background renewal would race. */
   queue: Promise<unknown>;
-  /** The ids of the temporary changes whose silences are being ended. They stay in the journal until Alertmanager has been asked. */
+  /**
+   * The ids of the journal entries whose silences are being ended. An entry stays in the journal until the request to end it has been made.
+   */
   readonly ending: Set<string>;
-  /** The lease that the last reconciliation gave to the silences. It is `undefined` if that reconciliation failed. */
+  /** How long the silences were set to last by the latest update of Alertmanager. It is `undefined` if that update failed. */
   leaseMs: number | undefined;
 }
 
@@ -38,7 +41,7 @@ const warningSubject = 'Alertmanager';
 const unsilencedWarning = 'alerts may be sent for planned restarts, because silences cannot be created';
 const leftoverWarning = 'silences could not be ended, and are left to expire';
 
-/** Journals the silences of a machine that is about to be disrupted, and creates them. */
+/** Creates the silences for a machine that is about to be updated, shut down or rebooted. They are recorded in the journal first. */
 export async function beginSilences(machine: DisruptedMachine, context: RunContext): Promise<void> {
   const settings = getAlertmanagerConfig(context.runtime.config);
   if (settings === undefined) return;
@@ -51,10 +54,15 @@ export async function beginSilences(machine: DisruptedMachine, context: RunConte
   if (isNew || getState(context).leaseMs !== getLeaseMs(context)) await reconcileOrWarn(unsilencedWarning, context);
 }
 
-/** @param getOutcome - Returns how a turn ended, or `undefined` if its disruptions go on. */
+/**
+ * Ends the silences that were created for updates that are now over. After a successful update, it first waits for the silenced alerts to
+ * resolve.
+ *
+ * @param getOutcome - Takes the name of a node or machine, and returns how its update ended, or `undefined` to keep its silences.
+ */
 export async function endSilences(getOutcome: (turn: string) => DisruptionOutcome | undefined, context: RunContext): Promise<void> {
   const changes = listSilenceChanges(context).filter(({ turn }) => getOutcome(turn) !== undefined);
-  // After a failure, an earlier silence may still have to be ended.
+  // Even if no silence is due to end now, Alertmanager is contacted again if an earlier attempt to end silences failed.
   if (changes.length === 0 && !listOpenWarnings(context).some(({ what }) => what === leftoverWarning)) return;
   await waitForAlertsToResolve(
     changes.filter(({ turn }) => getOutcome(turn) === 'success'),
@@ -69,12 +77,16 @@ export async function endSilences(getOutcome: (turn: string) => DisruptionOutcom
   }
 }
 
-/** Renews the run's silences until `done` is aborted. The next step or the end of the turn reports a failure if it persists. */
+/**
+ * Renews the run's silences until `done` is aborted. A failed renewal is not reported here. If the failure persists, it is reported before
+ * the next step or when the machine's update ends.
+ */
 export async function keepSilencesAlive(context: RunContext, done: AbortSignal): Promise<void> {
   if (getAlertmanagerConfig(context.runtime.config) === undefined) return;
   while (!done.aborted) {
     const failure = listSilenceChanges(context).length === 0 ? undefined : await tryReconcile(context, true);
-    // An Alertmanager that is starting may have lost the silences, which have to be back before it sends its first notifications.
+    // If Alertmanager does not respond, the renewal is retried sooner. Alertmanager may be restarting and may have lost the silences, which
+    // must be recreated before it sends its first notifications.
     await context.runtime.ports.clock.sleep(failure?.kind === 'silent' ? retryDelayMs : renewalIntervalMs, done);
   }
 }
@@ -108,7 +120,9 @@ function getLeaseMs(context: RunContext): number {
   return getSilenceLeaseMs(isRebootDue ? context.runtime.config.deadlines.reboot : undefined);
 }
 
-/** Waits a limited time for the alerts of recovered machines to be resolved. An alert that outlasts the wait is a real one. */
+/**
+ * Waits a limited time for the silenced alerts of recovered machines to resolve. An alert that still fires afterwards is a real problem.
+ */
 async function waitForAlertsToResolve(changes: readonly SilenceChange[], context: RunContext): Promise<void> {
   if (changes.length === 0) return;
   const { clock } = context.runtime.ports;
@@ -120,7 +134,7 @@ async function waitForAlertsToResolve(changes: readonly SilenceChange[], context
       const getSinceMs = (change: SilenceChange) => context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0;
       if (!changes.some((change) => hidesDisruptionAlert(change.silences, getSinceMs(change), existing, alerts))) return;
     } catch (error) {
-      // The attempt to end the silences follows, and reports the failure.
+      // An Alertmanager error is not reported here. The caller tries to end the silences next, and warns if that fails too.
       if (!(error instanceof WebServiceError)) throw error;
       if (error.kind === 'refused' || isKnownToFail(context)) return;
       failures++;
@@ -131,10 +145,10 @@ async function waitForAlertsToResolve(changes: readonly SilenceChange[], context
 }
 
 /**
- * Reconciles the silences, and keeps the run's warnings about Alertmanager up to date.
+ * Creates and ends silences so that Alertmanager matches the journal, and keeps the run's warnings about Alertmanager up to date.
  *
- * @param what - The warning to record if the reconciliation fails.
- * @returns True if it succeeded.
+ * @param what - The warning to record if Alertmanager cannot be updated.
+ * @returns True if Alertmanager was updated.
  */
 async function reconcileOrWarn(what: string, context: RunContext): Promise<boolean> {
   // An Alertmanager that is known to be down must not delay every step with retries.
@@ -145,7 +159,8 @@ async function reconcileOrWarn(what: string, context: RunContext): Promise<boole
     failure = await tryReconcile(context);
   }
   if (failure === undefined) {
-    // Only the warning about leftover silences stops being true. Alerts that were sent in the meantime still need their explanation.
+    // Only the warning about silences that could not be ended is withdrawn. A warning about silences that could not be created stays,
+    // because it explains any alerts that were sent in the meantime.
     for (const { subject, what, next } of listOpenWarnings(context).filter((warning) => warning.what === leftoverWarning))
       await retractRunWarning({ type: 'warned', subject, what, next }, 'the remaining silences have been ended', context);
     return true;
@@ -156,8 +171,11 @@ async function reconcileOrWarn(what: string, context: RunContext): Promise<boole
 }
 
 /**
- * @param isRenewal - If false, existing silences are only extended if their lease has changed.
- * @returns The failure, if there was one.
+ * Makes one attempt to update the silences in Alertmanager, after all earlier attempts have finished.
+ *
+ * @param isRenewal - If true, existing silences are always extended. Otherwise they are extended only if the required duration has changed
+ * or the previous attempt failed.
+ * @returns The error, or `undefined` on success.
  */
 function tryReconcile(context: RunContext, isRenewal = false): Promise<WebServiceError | undefined> {
   const state = getState(context);
@@ -177,7 +195,11 @@ function tryReconcile(context: RunContext, isRenewal = false): Promise<WebServic
   return result;
 }
 
-/** @throws WebServiceError */
+/**
+ * Creates, extends and expires silences until Alertmanager has exactly those that the run's journal lists.
+ *
+ * @throws WebServiceError if a request to Alertmanager fails.
+ */
 async function reconcileSilences(leaseMs: number, extendsExisting: boolean, context: RunContext): Promise<void> {
   const client = connectToAlertmanager(context.runtime);
   const existing = await client.listUnexpiredSilences();

@@ -11,7 +11,9 @@ export interface CachedChangelog extends SourceUpdateCves {
   readonly readAtMs: number;
   /** True if the changelog could not be fetched, so a later attempt may succeed. */
   readonly isTransient?: true;
-  /** For a kernel update, the kernel that was running. The entries are no longer valid once another kernel runs. */
+  /**
+   * For a kernel update, the kernel that was running when the changelog was read. The cached result is invalid once another kernel runs.
+   */
   readonly runningKernel?: string;
 }
 

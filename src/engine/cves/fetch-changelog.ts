@@ -24,7 +24,10 @@ export async function readSourceFacts(
   return combineQueryResults({ installed, available });
 }
 
-/** An archive up to this size is preferred to the changelog server, which many repositories lack and which lags behind security updates. */
+/**
+ * A .deb file up to this size is downloaded before the changelog server is tried. Many repositories have no changelog server, and those
+ * servers lag behind security updates.
+ */
 const smallArchiveBytes = 20_000_000;
 const maxArchiveBytes = 250_000_000;
 /** Several archives are tried, because a package's documentation folder may be only a link into another package of the same source. */
@@ -51,7 +54,7 @@ function listChangelogRequests(
 /**
  * Fetches the new changelog entries of one source package.
  *
- * @param isOutOfTime - It is asked before each download.
+ * @param isOutOfTime - Is called before each download. If it returns true, no further download starts.
  */
 export async function fetchSourceChangelog(
   hostShell: HostShell,
@@ -71,6 +74,7 @@ export async function fetchSourceChangelog(
     if (request.archiveBytes === undefined) serverFailure = result;
     else archiveFailures.push(result);
   }
-  // The server's failure is reported last, because it usually only says that the repository has no changelog server.
+  // A failed .deb download is reported in preference to a failure of the changelog server, which usually only means that the repository has
+  // no such server.
   return archiveFailures.find(({ isTransient }) => isTransient) ?? archiveFailures[0] ?? serverFailure;
 }

@@ -18,14 +18,14 @@ import type { StateStore } from '../../ports/store.ts';
 import { readChangelogCache, writeChangelogCache, type CachedChangelog } from './changelog-cache.ts';
 import { fetchSourceChangelog, readSourceFacts } from './fetch-changelog.ts';
 
-/** No further download starts on a machine after this time. The remaining changelogs are read by a later attempt. */
+/** The time limit for downloading the changelogs of one machine. Changelogs that were not started by then are left to a later attempt. */
 const timeLimitMs = 5 * 60_000;
-/** An entry outlives its pending update, because the report of a run needs it after the update was installed. */
+/** A cache entry is kept this long even if its update is no longer pending, because the run's report needs it after the installation. */
 const retentionMs = 30 * 24 * 3_600_000;
-/** This bounds the cache file of a machine that reports absurd changelogs. */
+/** Limits the size of the cache file, in case a machine returns changelogs with an implausible number of CVEs. */
 const maxCveIdsPerMachine = 50_000;
 
-/** Returns what is already known about these changes, without contacting the machine. */
+/** Returns the cached CVE ids for these package updates, without contacting the machine. */
 export async function readCachedCves(
   store: StateStore,
   machine: string,
@@ -41,9 +41,10 @@ function selectEntries(cache: readonly CachedChangelog[], changes: readonly Pack
 }
 
 /**
- * Returns an entry for each source of these changes, and fetches the changelogs that are not cached. A failure yields unknown CVEs.
+ * Returns the CVE ids for each source package of these updates, and fetches the changelogs that are not cached. If a changelog cannot be
+ * fetched, its CVEs are reported as unknown.
  *
- * @param retryAfterMs - A download that failed is repeated only if the failure is at least this old.
+ * @param retryAfterMs - A failed download is repeated only if the failure is at least this old.
  */
 export async function fetchPendingCves(
   hostShell: HostShell,
@@ -72,7 +73,8 @@ export async function fetchPendingCves(
   }
   const fetchEntry = async (update: SourceUpdate): Promise<CachedChangelog> => {
     const entry = { ...update, readAtMs: nowMs, ...(update.isKernel === true ? omitUndefined({ runningKernel }) : {}) };
-    // A newly installed source replaces no vulnerable code. That does not hold for a kernel, which replaces the running one.
+    // A package that is installed for the first time fixes no CVEs, because it replaces no vulnerable code. A new kernel package is the
+    // exception, because it replaces the running kernel.
     if (update.sinceVersion === undefined && update.isKernel !== true) return { ...entry, cves: knownValue([]) };
     if (update.sinceVersion === undefined) return { ...entry, cves: unknownValue('the version of the running kernel is unknown') };
     const { entries, isTransient } = await fetchSourceChangelog(

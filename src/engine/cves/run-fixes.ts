@@ -47,7 +47,7 @@ async function readMachineResult(
   const facts = fixes.length > 0 && isHealthy ? await readCodeInUse(getHostShell(context, machine)) : undefined;
   const listCves = (state: CveFix['state']) =>
     sortCveIds(fixes.flatMap((fix) => ((facts === undefined ? 'installed' : getCveFixState(fix, facts)) === state ? fix.cves : [])));
-  // Two packages can name the same CVE. It is fixed only when both are running.
+  // If two packages name the same CVE, the CVE counts as fixed only once the new versions of both packages are in use.
   const awaitingRestart = listCves('installed');
   const unfinished = new Set([...awaitingRestart, ...listCves('pending')]);
   const index = indexByPackageChange(updates);

@@ -9,7 +9,10 @@ import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-
 import type { Ports } from '../../ports/ports.ts';
 import { fetchPendingCves, readCachedCves } from './pending-cves.ts';
 
-/** A run reads its machines many times. It does not repeat a failed download, which would delay it and could change its plan. */
+/**
+ * A failed changelog download is not retried for this long. A run inspects each machine many times, and retrying each time would delay the
+ * run and could change its plan.
+ */
 const retryAfterMs = 6 * 3_600_000;
 
 /**

@@ -24,7 +24,7 @@ const pollMs = 500;
 const localCommandTimeoutMs = 2 * 60_000;
 const localRetryDelayMs = 2000;
 
-/** Returns the latest execution of either of a hook's commands for one subject. */
+/** Returns the latest execution of a hook's "before" or "after" command for one node, guest or machine, or for the whole run. */
 export function findLastHookExecution(
   { hook, subject }: Pick<HookCall, 'hook' | 'subject'>,
   context: RunContext,
@@ -36,8 +36,9 @@ export function findLastHookExecution(
 }
 
 /**
- * Runs the command once and waits for it to end. A command of the same hook that an earlier process left running is awaited first, so that
- * the two never overlap. If that was the same call, its result is used instead of repeating it.
+ * Runs a hook's command once and waits for it to end. If an earlier proxroll process left a command of the same hook running, this function
+ * first waits for that command, so that the two never overlap. If that command was the one requested now, its result is returned and it is
+ * not run again.
  *
  * @throws PauseError if systemd does not respond.
  * @throws ProcessStoppedError if this process is stopped. The command keeps running.
@@ -64,7 +65,8 @@ async function startUnit(execution: HookExecution, context: RunContext): Promise
   const unit = hookUnitName(run, execution.number);
   const command = startHookUnitCommand({ ...execution, unit, environment: { ...buildHookEnvironment(execution), PROXROLL_RUN: run } });
   const result = await hostShell.shell.run(hostShell.host, command);
-  // The unit already exists if the answer to an earlier request was lost.
+  // `systemd-run` also fails if the unit already exists, which happens when an earlier attempt started it but its response was lost. That
+  // case is not an error.
   if (result.exitCode !== 0 && (await runQuery(hostShell, unitStateQuery(unit))).kind === 'absent')
     throw new CommandFailedError(hostShell.host.name, ['systemd-run', `--unit=${unit}`], result);
 }
@@ -99,9 +101,10 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
 }
 
 /**
- * Retries something that a hook needs from the local node while it fails with transient errors.
+ * Calls `attempt`, which runs a command on the local node on behalf of a hook, and retries it after transient errors.
  *
- * @throws PauseError or ProcessStoppedError.
+ * @throws PauseError if the errors persist until the timeout.
+ * @throws ProcessStoppedError if this process is stopped.
  */
 export async function retryLocalCommand<T>(call: HookCall, context: RunContext, attempt: () => Promise<T>): Promise<T> {
   const { clock } = context.runtime.ports;

@@ -9,7 +9,10 @@ import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
-/** Lists the hooks that apply to anything in the plan. Subjects are sorted, because the cluster reports its guests in no fixed order. */
+/**
+ * Lists the hooks that the plan will run, each with the names of the machines it applies to. The names are sorted, because the cluster
+ * reports its guests in no fixed order.
+ */
 export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Config): readonly PlannedHook[] {
   const hooks = Object.entries(config.hooks);
   if (hooks.length === 0) return [];
@@ -22,7 +25,10 @@ export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Conf
   });
 }
 
-/** A machine with hooks is patched alone, because a hook often takes its machine out of a group that can only spare one member. */
+/**
+ * Marks a machine that has hooks, so that it is not patched in parallel with others. A hook often removes its machine from a group, such as
+ * a load balancer pool, that can spare only one member at a time.
+ */
 export function markMachineWithHooks(machine: PlannedMachine, plan: Plan, cluster: ClusterState, config: Config): PlannedMachine {
   const hooks = Object.values(config.hooks);
   if (hooks.length === 0) return machine;

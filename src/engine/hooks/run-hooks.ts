@@ -1,6 +1,6 @@
 /**
- * Runs the hooks that surround a subject, and enforces their verdicts. An "after" command is journaled as a temporary change before the
- * "before" command starts, and stays in the journal until it has succeeded.
+ * Runs the "before" and "after" commands of the hooks for a node, guest or machine, or for the whole run, and acts on their exit codes. The
+ * "after" command is recorded in the journal before the "before" command starts, and stays there until it has succeeded.
  */
 import { runQuery } from '../../clients/core/query.ts';
 import { resolvedPathQuery } from '../../clients/linux/namei.ts';
@@ -36,14 +36,15 @@ const maxRetryDelayMs = 120_000;
 const controlPollMs = 5000;
 
 /**
- * Runs the "before" commands that have not yet allowed the disruption of this subject, in the order of the configuration.
+ * Runs the "before" commands of the hooks that apply to a machine or to the whole run, in the order of the configuration. A command is
+ * skipped if it has already succeeded for this update and the run has not paused since.
  *
  * @returns True if a command was run, which may have taken a long time.
- * @throws PauseError if a command fails or cannot be trusted.
+ * @throws PauseError if a command fails or its program is not safe to run.
  * @throws ProcessStoppedError or CancelRequestedError.
  */
 export async function runBeforeHooks(subject: HookSubject, context: RunContext): Promise<boolean> {
-  // A hook without a "before" command is journaled first, so that it also learns about the failure of another hook.
+  // Hooks that have only an "after" command are recorded first, so that they still run if another hook's "before" command fails.
   const hooks = Object.entries(context.runtime.config.hooks)
     .filter(([, settings]) => doesHookApply(settings, subject))
     .sort(([, one], [, other]) => Number(one.before !== undefined) - Number(other.before !== undefined));
@@ -67,10 +68,11 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext):
 }
 
 /**
- * Repeats, once each, the hook's "after" commands whose failure forbids the disruption of this subject.
+ * Retries, once each, the "after" commands of this hook that failed for other machines. Those machines may still be out of service, so
+ * `subject` must not be taken down until the commands have succeeded.
  *
  * @returns True if a command was run.
- * @throws PauseError if one of them still fails.
+ * @throws PauseError if a command fails again.
  */
 async function retryFailedAfterHooks(hook: string, subject: HookSubject, context: RunContext): Promise<boolean> {
   const failed = listDueAfterCalls(context).flatMap((call) => {
@@ -88,9 +90,10 @@ async function retryFailedAfterHooks(hook: string, subject: HookSubject, context
 }
 
 /**
- * Runs the "after" commands that are due for the selected subjects, newest first. A failure does not keep the other commands from running.
+ * Runs the pending "after" commands of hooks, newest first. If a command fails, the other commands still run.
  *
- * @param getOutcome - Returns the outcome to report for a subject, or `undefined` to skip the subject.
+ * @param getOutcome - Takes the machine or run that a command belongs to, and returns the outcome to pass to the command, or `undefined` to
+ * skip the command.
  * @returns One error for each command that failed. Those commands stay in the journal.
  * @throws ProcessStoppedError, CancelRequestedError, or a PauseError if a user asks for a pause.
  */
@@ -103,7 +106,7 @@ export async function runAfterHooks(
     const outcome = getOutcome(call.subject);
     if (outcome === undefined || (outcome === 'paused' && !isDueAtPause(call, context))) continue;
     try {
-      // A pause is not held up by retries, because the command runs again when the run continues.
+      // While the run is pausing, the command is not retried. Retries would delay the pause, and the command runs again after the resume.
       await runAfterHook({ ...call, outcome }, outcome !== 'paused', context);
     } catch (error) {
       if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
@@ -136,7 +139,8 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
     await assertProgramTrusted(call, context);
     await runUntilVerdict(call, mayRetry ? minutesToMs(settings?.retry_minutes ?? 0) : 0, context);
   } catch (error) {
-    // Removing a hook from the configuration is how the administrator gets past an "after" command that will never succeed.
+    // If the hook has been removed from the configuration, its failure only causes a warning. This lets the administrator get past an
+    // "after" command that will never succeed.
     if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
     const { what, seen } = toPauseReason(error.draft, '');
     await context.record({ type: 'warned', subject: subject.title, what: `${what} (${seen})`, next: 'undo what the hook did by hand' });
@@ -145,7 +149,10 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
   await context.record({ type: 'loan.returned', loan });
 }
 
-/** Lists the journaled "after" commands, and those that have so far only been told about a pause and are still owed the final outcome. */
+/**
+ * Lists the "after" commands that still have to run: those that are pending in the journal, and those that last ran with the outcome
+ * `paused` and must run again with the final outcome.
+ */
 function listDueAfterCalls(context: RunContext): HookCall[] {
   const { loans, hooks } = context.state();
   const journaled = loans.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
@@ -156,7 +163,10 @@ function listDueAfterCalls(context: RunContext): HookCall[] {
   return [...toldAboutPause.reverse(), ...journaled];
 }
 
-/** A command that has been given its final outcome and failed is not repeated at a pause, which it may have caused itself. */
+/**
+ * Returns whether a pending "after" command should run when the run pauses. A command that has already failed with its final outcome is not
+ * repeated, because that failure may be the cause of the pause.
+ */
 function isDueAtPause(call: HookCall, context: RunContext): boolean {
   return findJournaled(call, context) !== undefined && (findLastHookExecution(call, context)?.outcome ?? 'paused') === 'paused';
 }
@@ -180,7 +190,11 @@ function isJournaled(call: HookCall, context: RunContext): boolean {
   return findJournaled(call, context)?.subject.turn === call.subject.turn;
 }
 
-/** @throws PauseError if the program is missing, or if someone other than root could have changed it. */
+/**
+ * Checks that a hook's program is safe to run as root.
+ *
+ * @throws PauseError if the program is missing, or if someone other than root could have changed it.
+ */
 async function assertProgramTrusted(call: HookCall, context: RunContext): Promise<void> {
   const [program = ''] = call.command;
   const path = await retryLocalCommand(call, context, () => runQuery(getLocalShell(context), resolvedPathQuery(program)));
@@ -193,7 +207,7 @@ async function assertProgramTrusted(call: HookCall, context: RunContext): Promis
     });
 }
 
-/** Runs a command, and repeats it for up to `retryMs` while it asks for that. */
+/** Runs a hook's command, and repeats it for up to `retryMs` while its exit code requests a retry. Any other failure pauses the run. */
 async function runUntilVerdict(call: HookCall, retryMs: number, context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();

@@ -1,23 +1,27 @@
-/** Runs the hooks that surround the whole run. */
+/** Runs the hooks that are configured with `for: run`, at the start and at the end of a run. */
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
 import type { RunContext } from '../run-context.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from './run-hooks.ts';
 
-/** @throws PauseError, ProcessStoppedError or CancelRequestedError. */
+/**
+ * Runs the "before" commands of the hooks that are configured with `for: run`.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+ */
 export async function runHooksBeforeRun(context: RunContext): Promise<void> {
-  // A process that was killed during the last hooks of the run must not make the next process begin the run again.
+  // If an earlier process was killed during the run's final "after" commands, the "before" commands must not run again.
   const isEnding = context.state().hooks.some(({ subject, outcome = 'paused' }) => subject.kind === 'run' && outcome !== 'paused');
   // A hook may have changed the cluster, for example by waking a storage server.
   if (!isEnding && (await runBeforeHooks(wholeRunSubject, context))) await context.refreshClusterState();
 }
 
 /**
- * Reports the outcome to the run's hooks. A failure only causes a warning, because there is nothing left to protect, and a paused run would
- * block the next one.
+ * Runs the "after" commands of the hooks that are configured with `for: run`, and passes them the run's outcome. A failure only causes a
+ * warning, because no work remains that a pause could prevent, and a paused run would block the next run.
  *
- * @throws ProcessStoppedError
+ * @throws ProcessStoppedError if this process is stopped.
  */
 export async function runHooksAfterRun(outcome: DisruptionOutcome, outer: RunContext): Promise<void> {
   const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };

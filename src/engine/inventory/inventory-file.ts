@@ -102,7 +102,11 @@ export async function readInventoryChangeMarker(store: StateStore): Promise<stri
   return (await store.readPart(inventoryPath, 'beginning', 64)) ?? '';
 }
 
-/** @throws DiskFullError */
+/**
+ * Saves the inventory, replacing the stored one.
+ *
+ * @throws DiskFullError if there is no space for the file.
+ */
 export async function writeInventory(store: StateStore, inventory: Inventory): Promise<void> {
   await store.write(inventoryPath, serializeInventory(inventory));
 }

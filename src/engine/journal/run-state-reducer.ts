@@ -171,7 +171,8 @@ function reduceEvent(
       return {};
     case 'node.done': {
       const { type, ...done } = event;
-      // The note stays until `ceph.done` replaces it, so that a run that ends before then does not hide the remaining work.
+      // The note about outdated Ceph daemons stays until the `ceph.done` event replaces it. If the run ends before that event, its result
+      // still shows that the daemons need a restart.
       const left = done.hasOutdatedCeph === true ? [...done.left, outdatedCephNote] : done.left;
       state.nodesDone.push({ ...done, left, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
       removeUnfinishedSteps(steps, event.node);
@@ -277,7 +278,10 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   return step;
 }
 
-/** Stopping a node's OSDs is the last preparation for its reboot, so each new attempt at the reboot clears the mark again. */
+/**
+ * Records whether a node's reboot was called off, based on what happens to its OSDs. Stopping the OSDs is the last preparation for the
+ * reboot, so `isCalledOff` is cleared each time they are stopped for a new attempt.
+ */
 function markRebootCalledOff(steps: Map<StepId, StepState>, change: TemporaryChange, isCalledOff: boolean): void {
   const reboot = change.kind === 'osds-stopped' ? steps.get(buildNodeStepId(change.node, 'reboot')) : undefined;
   if (reboot?.status === 'in-flight') steps.set(reboot.step.id, { ...reboot, isCalledOff });

@@ -92,7 +92,7 @@ export interface StepStateBase {
   readonly step: Step;
   /** The time of the first start, if the step was repeated or resumed. `tookMs` then covers only the last attempt. */
   readonly firstAtMs?: number;
-  /** True for a reboot step that is still in flight, although its preparations were undone and its node did not go down. */
+  /** True for a reboot step that has started but was called off: its preparations were undone, and the node did not go down. */
   readonly isCalledOff?: boolean;
 }
 

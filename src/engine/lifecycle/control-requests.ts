@@ -112,7 +112,11 @@ function parseUserName(line: string | undefined): string | undefined {
  */
 export class ProcessStoppedError extends Error {
   override readonly name = 'ProcessStoppedError';
-  /** @param step - This is omitted if the process was waiting for a hook. */
+  /**
+   * Creates the error for a process that was stopped in the middle of a run.
+   *
+   * @param step - The step that was in progress. It is omitted if the process was waiting for a hook.
+   */
   constructor(readonly step?: Step) {
     super(`stopped while ${step?.id ?? 'a hook'} was in progress`);
   }

@@ -163,7 +163,10 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   return { kind: 'paused', state: journal.state };
 }
 
-/** A process that is being stopped cannot wait for hooks. They stay in the journal until the run is resumed or cancelled. */
+/**
+ * Runs the pending "after" hooks and ends the Alertmanager silences when the run pauses. A process that is being stopped cannot wait for
+ * hooks, so they then stay in the journal until the run is resumed or cancelled.
+ */
 async function endDisruptionsAtPause(context: RunContext): Promise<void> {
   try {
     await endAllDisruptions(context, 'paused');

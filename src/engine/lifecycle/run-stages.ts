@@ -50,8 +50,8 @@ export async function runAllStages(
   const { nodes, later } = context.runtime.stages;
   const isPlanned = context.state().plan !== undefined;
   const needsFreshLists = isPlanned && wasPaused && shouldReplanWithNewPackages(context.state());
-  // The run's hooks normally come first, so that they can wake machines for the plan. An approval also covers the hooks, so they have to
-  // wait until the plan is known to be the approved one.
+  // The hooks with `for: run` normally run before planning, so that they can power on machines that the plan should include. If the run
+  // needs an approved plan, they run only after the plan has been found to match, because the approval also covers the hooks.
   const awaitsAdmission = !isPlanned && context.state().approved !== undefined;
   if (!awaitsAdmission) await runHooksBeforeRun(context);
   const [ready, refreshed] = await Promise.allSettled([
@@ -181,7 +181,7 @@ export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine)
   return 'subject' in result ? [] : result;
 }
 
-/** Returns true for a machine that got no packages and no restart, and whose `update` command declined or was not run. */
+/** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
 function wasOnlyWorkLeftUndone({ node, packages, rebooted }: MachinePatchOutcome, context: RunContext): boolean {
   return packages === 0 && !rebooted && listRemainingWorkNotes(node, context.state()).length > 0;
 }

@@ -124,7 +124,10 @@ function hasStep({ steps }: MachinePlan, name: string): boolean {
   return steps.some(({ kind }) => getStepKindWithoutStage(kind) === name);
 }
 
-/** Guests with the same `update` command may get the same new version, so the command counts as one of their updates. */
+/**
+ * Lists identifiers for a machine's planned updates. The hash of its `update` command is included, because guests with the same command may
+ * receive the same new application version.
+ */
 function listUpdates(machinePlan: MachinePlan): readonly string[] {
   const packages = machinePlan.set?.changes.map(({ name, to }) => `${name}=${to}`) ?? [];
   const command = findPlannedUpdateCommand(machinePlan);

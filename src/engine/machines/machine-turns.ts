@@ -176,7 +176,8 @@ async function runTurn(
   }
   await runSteps(getMachinePatchSteps(node, context.state()).upgrade, restarts, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
-  // The guest is back in service until its node reboots, which may be hours away.
+  // The guest's restart is deferred until its node reboots, which may be hours away. The guest is in service until then, so its "after"
+  // hooks run and its silences end now.
   if (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))
     return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
@@ -201,7 +202,7 @@ async function runTurn(
   });
 }
 
-/** @returns One note for each hook that failed. */
+/** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
 async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
   const failures = await endTurnDisruptions(machine, outcome, context);
   const next = 'the hook is tried once more at the end of the run; if it is still due then, see: proxroll loans';

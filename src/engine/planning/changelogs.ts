@@ -9,7 +9,7 @@ import { createSemaphore } from '../../ports/semaphore.ts';
 import { fetchSourceChangelog, readSourceFacts } from '../cves/fetch-changelog.ts';
 
 const maxConcurrentFetches = 4;
-/** No further download starts after this time. */
+/** The time limit for fetching all changelogs of a plan. No further download starts once it has passed. */
 const totalTimeoutMs = 60_000;
 
 /**
@@ -26,7 +26,7 @@ export async function fetchPlanChangelogs(shell: HostShell, plan: Plan, clock: C
   if (!facts.known) return changes.map((change) => ({ ...change, changelog: onNodes.includes(change) ? facts : notOnNodes }));
   const until = clock.elapsed() + totalTimeoutMs;
   const semaphore = createSemaphore(maxConcurrentFetches);
-  // The local kernel is ignored, because the other nodes may be running an older one.
+  // The kernel that runs on this node is not used as the starting point for changelogs, because other nodes may run an older kernel.
   const updates = await Promise.all(
     groupChangesBySource(onNodes, { ...facts.value, runningKernel: undefined }).map(async (update) => {
       const release = await semaphore.acquire();

@@ -23,7 +23,8 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
   // The name starts with the time, so that a directory listing has the oldest plans first.
   const name = `${String(plan.takenAtMs).padStart(14, '0')}-${digest}.json`;
   const duplicates = names.filter((other) => other.endsWith(`-${digest}.json`));
-  // The web UI shows the newest full plan, which a trial with the same result must not replace.
+  // Only full plans are saved with findings, and the web UI shows the newest of them. A partial or trial plan must therefore not replace a
+  // saved full plan that has the same digest.
   if (findings === undefined) for (const other of duplicates) if ((await readPlan(store, other))?.findings !== undefined) return digest;
   await store.write(getPlanPath(name), `${JSON.stringify({ ...plan, findings })}\n`);
   const expired = names

@@ -1,4 +1,4 @@
-/** Collects the facts for the acceptance gate when a run starts or resumes. */
+/** Determines which findings the administrator has accepted with `--accept` when a run starts or resumes. */
 import { decideAcceptances, listAcceptableFindings } from '../../gates/acceptance.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../../model/run/acceptance.ts';
@@ -7,7 +7,7 @@ import type { RunState } from '../journal/run-state.ts';
 import type { RunOptions } from '../lifecycle/execute-run.ts';
 import type { Runtime } from '../runtime.ts';
 
-/** Returns the acceptances for the `run.began` event, or `undefined` if there are none. */
+/** Returns the findings accepted with `--accept`, to be recorded in the `run.began` event, or `undefined` if there are none. */
 export function collectAcceptancesAtStart(
   { ports }: Runtime,
   { trigger, by }: RunOptions,
@@ -19,8 +19,8 @@ export function collectAcceptancesAtStart(
 }
 
 /**
- * Returns all acceptances of the run for the `run.resumed` event, or `undefined` if none is new. The user may accept a cause of the pause,
- * or a finding that `proxroll check` reports now.
+ * Returns all findings that have been accepted in this run, to be recorded in the `run.resumed` event, or `undefined` if `--accept` adds
+ * none. The user may accept a finding that caused the pause, or a finding that `proxroll check` reports now.
  */
 export function collectAcceptancesAtResume(
   { ports, stages, config }: Runtime,

@@ -69,7 +69,8 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
   // A pause or cancel request left over from an earlier run must not affect this run.
   if (trigger.kind === 'timer') await clearControlRequest(store);
   let observation = await observe(runtime, options);
-  // Some findings only appear once the package lists are refreshed, and an acceptance is recorded only for a finding that has been seen.
+  // An `--accept` id is recorded only if it matches a reported finding, and some findings appear only after the package lists are
+  // refreshed. If an id has no match yet, the lists are therefore refreshed and the cluster is checked again.
   const { findings: initial } = observation;
   if (!initial.some(isBlockingFinding) && listRequestedAcceptances(trigger).some((id) => !initial.some((finding) => finding.id === id)))
     observation = await observeWithPlan(runtime, options, observation);

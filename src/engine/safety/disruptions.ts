@@ -1,9 +1,10 @@
 /**
- * The single place where the engine announces that a machine is about to be disrupted, and that the disruption is over. The step executor
- * begins disruptions and the end of a turn or run ends them, so no stage can forget either.
+ * Creates Alertmanager silences and runs "before" hooks when a machine is about to be updated, shut down or rebooted. Afterwards it runs
+ * the "after" hooks and ends the silences. The time in between is called a disruption. The step executor calls this module before each
+ * step, and it is called again when a machine's update or the run ends, so individual stages do not have to.
  *
- * Both are repeated freely, for example before each step and after a crash. Whatever reacts to them must therefore check the journal for
- * what it has already done.
+ * These functions are called repeatedly for the same machine, for example before each step and after a crash. The code for hooks and
+ * silences must therefore check the journal for what it has already done.
  */
 import type { Config } from '../../config/schema.ts';
 import { listMachinesDisruptedByStep, mayInterruptNodeGuests, toDisruptedGuest } from '../../gates/disrupted-machines.ts';
@@ -23,21 +24,24 @@ const maxClusterStateAgeMs = 60_000;
 const guestNameTimeoutMs = 60_000;
 const guestNamePollMs = 5000;
 
-/** Returns whether anything is configured that reacts to disruptions. If not, they cost no query. */
+/** Returns whether Alertmanager or any per-machine hook is configured. If not, there is no need to query which guests a step interrupts. */
 function areDisruptionsObserved({ hooks, alertmanager }: Config): boolean {
   return alertmanager !== 'none' || Object.values(hooks).some((hook) => hook.for !== 'run');
 }
 
-/** @returns True if the run may have waited for a long time. */
+/** Silences a machine's alerts and runs its "before" hooks. Returns true if a hook ran, which may have taken a long time. */
 async function onDisruptionBegins(machine: DisruptedMachine, context: RunContext): Promise<boolean> {
-  // A hook that drains the machine can already cause alerts.
+  // The silences are created first, because a hook that drains the machine can already trigger alerts.
   await beginSilences(machine, context);
   return runBeforeHooks(machine, context);
 }
 
 /**
- * @param getOutcome - Returns how a turn ended, or `undefined` if its disruptions go on.
- * @returns The reasons why the run should not continue.
+ * Runs the "after" hooks and then ends the silences of the machines whose update is over.
+ *
+ * @param getOutcome - Takes the name of a node or machine, and returns how its update ended, or `undefined` to leave its hooks and silences
+ * untouched.
+ * @returns One error for each hook that failed.
  */
 async function onDisruptionsEnd(
   getOutcome: (turn: string) => DisruptionOutcome | undefined,
@@ -49,10 +53,10 @@ async function onDisruptionsEnd(
 }
 
 /**
- * Begins the disruption of every machine whose service the step may interrupt.
+ * Creates the silences and runs the "before" hooks for every machine that the step may update, shut down or reboot.
  *
- * @returns True if the run may have waited for a long time, so that the step's preconditions have to be checked again.
- * @throws PauseError if the disruption is refused.
+ * @returns True if a hook ran. That may have taken a long time, so the caller has to check the step's preconditions again.
+ * @throws PauseError if a hook fails or the cluster's guests cannot be listed.
  * @throws ProcessStoppedError or CancelRequestedError.
  */
 export async function beginStepDisruptions(step: Step, context: RunContext): Promise<boolean> {
@@ -68,8 +72,8 @@ export async function beginStepDisruptions(step: Step, context: RunContext): Pro
 }
 
 /**
- * Begins the disruption of a guest that a node's step is about to stop. This covers what the start of the step could not foresee, such as
- * a guest that was started since, or the move back after a pause.
+ * Creates the silences and runs the "before" hooks for a guest that is about to be stopped while a node is patched. This covers guests that
+ * were not foreseen when the step began, such as a guest that has been started since then, or a guest that is moved back after a pause.
  */
 export async function beginGuestDisruption(guest: GuestFacts, turn: string, context: RunContext): Promise<void> {
   const { config } = context.runtime;
@@ -78,33 +82,37 @@ export async function beginGuestDisruption(guest: GuestFacts, turn: string, cont
 }
 
 /**
- * Ends the disruptions that the update of one node or machine has caused.
+ * Runs the "after" hooks and ends the silences for a node or machine whose update is over, and for the guests that the update interrupted.
  *
- * @param turn - The title of that node or machine.
- * @returns The reasons why the machines do not count as recovered.
+ * @param turn - The display name of that node or machine.
+ * @returns One error for each hook that failed.
  */
 export function endTurnDisruptions(turn: string, outcome: DisruptionOutcome, context: RunContext): Promise<readonly PauseError[]> {
   return onDisruptionsEnd((other) => (other === turn ? outcome : undefined), context);
 }
 
 /**
- * Ends all disruptions, because the run pauses or ends. Failures only cause warnings, and requests to pause or cancel are ignored.
+ * Runs the pending "after" hooks and ends the silences of all machines, because the run is pausing or ending. Failures only cause warnings,
+ * and requests to pause or cancel are ignored.
  *
- * @param outcome - If this is omitted, each disruption gets the outcome of its turn.
- * @throws ProcessStoppedError
+ * @param outcome - The outcome to pass to the hooks. If it is omitted, each hook is told whether the update that it belongs to succeeded.
+ * @throws ProcessStoppedError if this process is stopped.
  */
 export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 'cancelled'): Promise<void> {
   const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
   await warnAboutFailedHooks(await onDisruptionsEnd((turn) => outcome ?? getTurnOutcome(turn, context), context), context);
 }
 
-/** Returns the outcome of a turn that has ended. */
+/** Returns whether the finished update of a node or machine succeeded or failed. `turn` is the display name of that node or machine. */
 export function getTurnOutcome(turn: string, context: RunContext): DisruptionOutcome {
   const done = context.state().nodesDone.find(({ node }) => node === turn);
   return done?.failed === true || done?.givenUp === true ? 'failed' : 'success';
 }
 
-/** A guest's name comes from the status reports of its node, so it is missing for some seconds after the local node has booted. */
+/**
+ * Waits briefly for a guest's name if it is missing. Proxmox VE takes the name from the status reports of the guest's node, so it is
+ * unavailable for some seconds after the local node has booted.
+ */
 async function waitForGuestName(machine: DisruptedMachine, context: RunContext): Promise<DisruptedMachine> {
   const { config, ports } = context.runtime;
   const untilMs = ports.clock.elapsed() + guestNameTimeoutMs;

@@ -53,7 +53,7 @@ export interface PendingStepStatus {
   readonly next?: string;
   /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
-  /** The problems that the user may accept if the step times out in this state. */
+  /** The problems that the administrator may override with `--accept` if the step times out while they persist. */
   readonly acceptable?: readonly AcceptableFinding[];
 }
 

@@ -80,7 +80,7 @@ export const insecureKeyCodes: readonly string[] = [
 /** These warnings mean that clients cannot read or write some data. A guest that is moved or restarted meanwhile may hang. */
 export const stalledIoCodes: readonly string[] = ['PG_AVAILABILITY', 'POOL_FULL', 'OBJECT_UNFOUND'];
 
-/** These codes only repeat that placement groups are not clean. */
+/** These health codes add no information beyond the fact that some placement groups are not clean. */
 export const uncleanPgCodes: readonly string[] = ['PG_DEGRADED', 'OBJECT_MISPLACED'];
 
 /** Administrators set these flags for maintenance. None of them delays the failover from an OSD or its recovery. */

@@ -21,7 +21,10 @@ export interface PresentCephFacts {
   readonly heals?: true;
   /** True if the unsettled placement groups are only moving to other OSDs, and have all their copies meanwhile. */
   readonly isOnlyRebalancing?: true;
-  /** The hosts whose OSDs `ok-to-stop` refuses to stop. Ceph is asked in advance only if a pool might not tolerate the loss of a host. */
+  /**
+   * The hosts whose OSDs must not be stopped according to `ceph osd ok-to-stop`. This is queried in advance only if a pool might not
+   * tolerate the loss of a host.
+   */
   readonly indispensableHosts?: readonly string[];
   /** OSD ids by the machine that they last ran on, whatever its name in the CRUSH tree is. */
   readonly osdsByHost: Readonly<Record<string, readonly number[]>>;
@@ -115,8 +118,9 @@ export function listCephDaemonsInService({ daemons = [], osdStates = [] }: Prese
 }
 
 /**
- * Lists the node's daemons of each type for which a process runs a binary that an upgrade has replaced. Ceph's own version report is not
- * used, because a rebuilt package keeps its version. If the processes could not be read, all daemons count as outdated.
+ * Lists the node's Ceph daemons that need a restart. All daemons of a type are listed if any process of that type runs a binary that an
+ * upgrade has replaced. Ceph's own version report is not used, because a rebuilt package keeps its version. If the processes could not be
+ * read, all daemons count as outdated.
  */
 export function listOutdatedCephDaemons(ceph: PresentCephFacts, { name, host }: Pick<NodeFacts, 'name' | 'host'>): readonly CephDaemon[] {
   const processes = host.answered ? host.facts.staleProcesses : undefined;

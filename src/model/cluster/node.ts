@@ -289,7 +289,7 @@ export interface ZfsPoolFacts {
   readonly seen: string;
 }
 
-/** Returns whether the pool still works and only lacks redundancy, which endangers a reboot but not an update without one. */
+/** Returns whether the ZFS pool still works but has lost redundancy. That makes a reboot risky, but not an update without a reboot. */
 export function lacksOnlyRedundancy({ state, condition }: ZfsPoolFacts): boolean {
   return state === 'DEGRADED' || condition === 'healing';
 }

@@ -23,7 +23,7 @@ export interface RedundantStorageFacts {
 export interface RedundantVolume {
   /** A multipath device is named by its WWID, because its alias can change at a boot. */
   readonly name: string;
-  /** The list is empty for a GlusterFS volume that stores each file only once. */
+  /** The volume's copies or paths. The list is empty for a GlusterFS volume that stores each file only once. */
   readonly members: readonly VolumeMember[];
 }
 

@@ -6,7 +6,7 @@ import { isKernelSource, toUnsignedSource } from './source-updates.ts';
 /** Only this much of a changelog is read. A year of entries for Debian's kernel is about half as large. */
 export const maxChangelogBytes = 3 * 1024 * 1024;
 
-/** Debian's kernel names about 6,000 CVEs in its whole changelog. */
+/** The limit is well above the roughly 6,000 CVEs that the whole changelog of Debian's kernel names. */
 const maxCveIds = 10_000;
 
 const entryHeaderPattern = /^([a-z0-9][a-z0-9.+-]{0,199}) \(([^\s()]{1,200})\) [^;]{1,200};/;
@@ -24,8 +24,8 @@ export function selectNewChangelogEntries(text: string, sinceVersion: string | u
     const [, source, version] = entryHeaderPattern.exec(line) ?? [];
     if (source === undefined || version === undefined) return false;
     if (sinceVersion === undefined) return index > 0;
-    // A signed boot loader appends the changelog of another source package, whose versions are not comparable. Kernels change their source
-    // name with each series, but keep one version sequence.
+    // Reading stops at an entry of another source package, because its versions are not comparable. Signed boot loaders append such
+    // entries. Kernels are exempt: their source name changes with each series, but their versions form one sequence.
     if (source !== firstSource && !isKernelSource(source)) return true;
     return compareVersions(toUnsignedSource({ source, version }).version, sinceVersion) <= 0;
   });

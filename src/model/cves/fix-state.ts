@@ -1,4 +1,6 @@
-/** Follows a CVE fix from pending to installed to running. A fix counts as running only if there is evidence for that. */
+/**
+ * Tracks whether a CVE fix is pending, installed or running. A fix counts as running only if there is evidence that the new code is in use.
+ */
 import type { CveFix, CveFixState } from '../inventory/inventory.ts';
 import { stripArchitecture } from '../packages/package-set.ts';
 import { compareVersions } from '../packages/version.ts';
@@ -37,13 +39,14 @@ export function getCveFixState(fix: CveFix, facts: CodeInUseFacts): CveFixState 
   if (present.length === 0) return undefined;
   if (!present.every(({ isFixed }) => isFixed)) return 'pending';
   if (fix.isKernel === true) return 'installed';
-  // A later update of the same package does not bring back code from before this fix.
+  // A fix that was already running stays so. Even if a later update of the package awaits a restart, the code in memory has this fix.
   return fix.state === 'running' || present.every(({ name }) => isInstalledVersionInUse(name, facts)) ? 'running' : 'installed';
 }
 
 function isKernelFixRunning({ version }: CveFix, { installed, runningKernel, changedSinceBoot }: CodeInUseFacts): boolean {
   const name = runningKernel.known ? findRunningKernelPackage(installed, runningKernel.value) : undefined;
-  // Debian sometimes upgrades a kernel without changing its release, so the package must also be older than the boot.
+  // Debian sometimes upgrades a kernel package without changing its `uname -r`, so the package must also have been installed before the
+  // boot.
   if (name === undefined || !changedSinceBoot.known || changedSinceBoot.value.includes(name)) return false;
   return compareVersions(installed.get(name)?.version ?? '', version) >= 0;
 }
@@ -61,7 +64,7 @@ export interface CveFixObservation {
   readonly offered: readonly CveFix[];
   /** The names, without architecture, of all packages with a pending update, whether or not their changelog could be read. */
   readonly pendingPackages: ReadonlySet<string>;
-  /** If the facts are missing, no earlier fix changes its state. */
+  /** Which package versions are installed and in use. If this is `undefined`, the previously recorded fixes keep their state. */
   readonly facts: CodeInUseFacts | undefined;
   readonly nowMs: number;
 }
@@ -80,7 +83,7 @@ export function advanceCveFixes(
     if (successors.some(({ version }) => version === fix.version)) return [];
     const state = facts === undefined ? fix.state : getCveFixState(fix, facts);
     if (state === undefined) return [];
-    // A pending fix is dropped once a newer version has taken over its CVEs, or once apt no longer offers an update.
+    // A pending fix is dropped once a newer version of the package covers its CVEs, or once apt no longer offers an update.
     const isStillOffered = (fix.binaries ?? []).some(({ name }) => pendingPackages.has(name));
     if (state === 'pending' && facts !== undefined && (successors.length > 0 || !isStillOffered)) return [];
     if (state !== fix.state) return [{ ...fix, state, sinceMs: nowMs }];

@@ -15,7 +15,9 @@ export interface AvailablePackage {
   readonly archiveBytes: number;
 }
 
-/** Maps the name of each installed package, without architecture, to its versions. The two differ after a rebuild such as `+b2`. */
+/**
+ * Maps each installed package name, without architecture, to its binary and source versions. These differ after a rebuild such as `+b2`.
+ */
 export type InstalledSourceVersions = ReadonlyMap<string, { readonly version: string; readonly sourceVersion: string }>;
 
 /** The pending packages that come from one version of one source package. */
@@ -113,7 +115,10 @@ function findOldestSourceVersion({ source, version, packages }: SourceUpdate, { 
   return versions.sort(compareVersions)[0];
 }
 
-/** Derives the source version of a package that is installed on another node, by removing what only binary versions have. */
+/**
+ * Guesses the source version of a package that is installed on another node. It removes a rebuild suffix such as `+b2` from the binary
+ * version, and also the epoch unless the new source version has one.
+ */
 function guessSourceVersion(binaryVersion: string, newSourceVersion: string): string {
   const withoutRebuild = binaryVersion.replace(/\+b\d+$/, '');
   return newSourceVersion.includes(':') ? withoutRebuild : withoutRebuild.replace(/^\d+:/, '');

@@ -111,7 +111,7 @@ function checkReplicaAge(
   if (switchedOff === true) return ['its replica on that node is out of date (replication is disabled)'];
   if (!lastSyncS.known) return [`the age of its replica on that node is unknown (${lastSyncS.why})`];
   if (lastSyncS.value === 0) return ['its replica on that node was never synced'];
-  // A stale replica whose job works is no obstacle, because the run syncs it before the migration.
+  // An outdated replica prevents the migration only if its replication job is failing. Otherwise the run syncs the replica first.
   if (isFailing !== true || !isReplicaStale(lastSyncS.value, nowMs, limits)) return [];
   return [`its replica on that node is ${formatDuration(nowMs - lastSyncS.value * 1000)} old, and its replication job is failing`];
 }

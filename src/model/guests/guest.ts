@@ -24,7 +24,7 @@ export interface GuestFacts {
   readonly memoryBytes: QueryResult<number>;
   /** The current memory usage, as broadcast by the guest's node. */
   readonly usedBytes?: number;
-  /** Set by `vm_memory: used`. The guest then counts with its memory usage, as a container does. */
+  /** Set by `vm_memory: used`. The guest's current memory usage is then used as its size, as it always is for a container. */
   readonly isSizedByUsage?: true;
   readonly template: boolean;
   readonly tags: readonly string[];

@@ -46,7 +46,7 @@ export function hasHaFailback(guest: GuestFacts, cluster: ClusterState): boolean
   return findHaService(sid, getActiveHa(cluster)?.services ?? [])?.failback !== false;
 }
 
-/** The services are indexed once, because a search for each of thousands of guests would take quadratic time. */
+/** Caches an index of the HA services, because searching the list for each of thousands of guests would take quadratic time. */
 const serviceIndexCache = new WeakMap<ActiveHaFacts['services'], ReadonlyMap<string, ActiveHaFacts['services'][number]>>();
 
 function findHaService(sid: string, services: ActiveHaFacts['services']): ActiveHaFacts['services'][number] | undefined {

@@ -85,7 +85,10 @@ export function createCompatibilityCheck(
   };
 }
 
-/** What a guest needs from any node that runs it. It leaves out the guest's identity, so most guests of a node have equal requirements. */
+/**
+ * What a guest needs from any node that runs it. The guest's identity is not included, so that guests with equal requirements can share a
+ * cached result.
+ */
 interface HostRequirements {
   readonly source: string;
   /** True if the guest keeps running while it migrates. */

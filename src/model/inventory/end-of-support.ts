@@ -1,4 +1,6 @@
-/** Knows when the security support of a release ends. A release that is not listed has an unknown date, which causes no warning. */
+/**
+ * Determines when the security support of a release ends. For a release that is not listed, the date is unknown and no warning is given.
+ */
 import { getMajorVersion } from '../packages/version.ts';
 
 /** Maps a release, such as `debian 12`, to its last supported day as `YYYY-MM-DD`. */
@@ -46,7 +48,11 @@ export function findProxmoxSupportEnd(product: 'Proxmox VE' | 'Proxmox Backup Se
   return builtInDates.get(`${product} ${getMajorVersion(version)}`);
 }
 
-/** @param distroInfo - The dates from `distro-info-data`, which apt keeps more current than the built-in ones. */
+/**
+ * Returns the last day on which an OS release gets security updates, or `undefined` if that day is unknown.
+ *
+ * @param distroInfo - The dates from the `distro-info-data` package, which are usually more current than the built-in dates.
+ */
 export function findOsSupportEnd({ id, versionId = '', supportEnd }: OsVersion, distroInfo: SupportEndDates): string | undefined {
   const [major, minor] = versionId.split('.');
   const distribution = id === 'raspbian' ? 'debian' : id;

@@ -34,7 +34,9 @@ export interface InventoryRow {
   readonly lastPatchedAtMs?: number;
   /** Why the next run will skip the machine. It is missing if the next run will include it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
-  /** True if every run also runs the machine's `update` command. The row says nothing about the application that it updates. */
+  /**
+   * True if every run also executes the machine's `update` command. The inventory does not track the application that this command updates.
+   */
   readonly hasUpdateCommand?: true;
   readonly cveFixes: readonly CveFix[];
 }
@@ -58,7 +60,7 @@ export interface UpdateReading {
   readonly listsFetchedAtMs: QueryResult<number>;
   /** Every available update, including those that the configuration leaves out. */
   readonly updates: readonly PendingUpdate[];
-  /** The number of further updates, on a system whose package manager proxroll can only ask for a count. */
+  /** The number of pending updates that are not in `updates`, because the machine's package manager gives proxroll only a count. */
   readonly unnamedUpdates?: number;
   /** The packages that have an update which apt does not install, for example because they are on hold. */
   readonly keptBack: readonly string[];
@@ -90,7 +92,7 @@ export interface PendingUpdate {
 export const cveFixStates = ['pending', 'installed', 'running'] as const;
 export type CveFixState = (typeof cveFixStates)[number];
 
-/** The CVEs that one version of a package names, and how far that version has got on a machine. */
+/** The CVEs that one version of a package fixes, and whether that version is pending, installed or running on a machine. */
 export interface CveFix {
   /** The source package, so that a fix counts once however many packages are built from it. */
   readonly package: string;
@@ -107,9 +109,11 @@ export interface CveFix {
 export interface DailySecurityCount {
   /** The day in UTC, as `YYYY-MM-DD`. */
   readonly day: string;
-  /** The security updates that were last known to be pending on all enrolled machines. */
+  /** The number of security updates that were last known to be pending, summed over all machines that are configured for patching. */
   readonly securityUpdates: number;
-  /** The enrolled machines without current data. Unless this is 0, `securityUpdates` may be too low. */
+  /**
+   * The number of machines that are configured for patching but have no current data. Unless this is 0, `securityUpdates` may be too low.
+   */
   readonly unknownMachines: number;
 }
 
