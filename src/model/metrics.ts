@@ -25,7 +25,7 @@ export interface ClusterMetrics {
   readonly lastRun?: RunMetrics;
   readonly nodes: readonly NodeMetrics[];
   readonly machines?: readonly MachineMetrics[];
-  /** The inventory's rows for all enrolled machines, including the nodes. */
+  /** The update metrics of every machine that is selected for patching, including the nodes. */
   readonly updates?: readonly UpdateMetrics[];
 }
 

@@ -48,7 +48,10 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
   };
 }
 
-/** Returns one paragraph with the links that the text does not contain yet, or nothing if there are none. */
+/**
+ * Formats the notification's links as one paragraph, omitting URLs that the email text already contains. Returns an empty list if no link
+ * remains.
+ */
 function formatTextLinks({ links = [], facts }: NotificationMessage): readonly string[] {
   const lines = links.filter(({ url }) => !facts.some(({ value }) => value === url)).map(({ label, url }) => `${label}: ${url}`);
   return lines.length === 0 ? [] : [lines.join('\n')];

@@ -23,7 +23,10 @@ interface LayoutGuest {
 }
 
 export interface MappedGuest extends LayoutGuest {
-  /** `away` means that the guest runs on another node than usual, and `stopped` that it was not running before the run either. */
+  /**
+   * `away` means that the guest is running on a node other than its usual node. `stopped` means that the guest was already stopped before
+   * the run.
+   */
   readonly state: 'running' | 'stopped' | 'away' | 'moving' | 'down' | 'updating' | 'failed';
   /** A phrase such as `moving to pve3`. It is missing if nothing is happening to the guest. */
   readonly activity?: string;
@@ -129,10 +132,10 @@ interface RunFacts {
   readonly failedTitles: ReadonlySet<string>;
 }
 
-/** The plan does not say which node hosts a guest that is only patched. */
+/** The placeholder for a guest's node if the plan does not name that node, as for a guest that is patched but not migrated. */
 const unknownNode = '';
 
-/** Leaves out a step that a safety check has paused, because it has not changed anything yet. */
+/** Lists the steps in progress. A step that a safety check paused before it began is omitted, because it has not changed anything yet. */
 function listActiveSteps({ steps, phase, paused }: RunState): readonly Step[] {
   const heldStep =
     phase === 'paused' && paused !== undefined && getPauseCodeProperties(paused.code).gate === true ? paused.step : undefined;
@@ -177,7 +180,10 @@ function findObservedNodes({ guests, steps }: RunState, sinceMs: number): Readon
   return new Map(ordered.map(({ vmid, node }) => [vmid, node]));
 }
 
-/** Returns `undefined` for a guest that the HA manager has moved to a node that the journal does not name. */
+/**
+ * Determines a guest's node and state for the cluster map. Returns `undefined` if the HA manager has moved the guest to a node that the
+ * journal does not name.
+ */
 function mapGuest(guest: LayoutGuest, facts: RunFacts): MappedGuest | undefined {
   const observedNode = facts.observedNodes.get(guest.vmid);
   const haHome = facts.haHomes.get(guest.vmid);

@@ -18,7 +18,10 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('resources') }),
   /** Reads data that only root can read, such as which nodes are on hold and which plan is approved. */
   z.strictObject({ wish: z.literal('facts') }),
-  /** Asks whether the timer waits for an approval. Unlike `facts`, the answer names no machine, so every account may have it. */
+  /**
+   * Asks whether scheduled runs need an approved plan. Unlike the answer to `facts`, this answer names no machine, so every user may see
+   * it.
+   */
   z.strictObject({ wish: z.literal('approval-needed') }),
   /** Checks every machine for updates and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
@@ -65,7 +68,10 @@ const factsSchema = z.strictObject({
   /** The digest of the plan that is approved for scheduled runs, and who approved it. */
   approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
   nextRunAtMs: z.number().optional(),
-  /** When the next maintenance window opens. It is present only while none is open, when starting a run needs `ignoreWindows`. */
+  /**
+   * When the next maintenance window opens. The field is present only outside the windows, where a run can be started only with
+   * `ignoreWindows`.
+   */
   nextWindowAtMs: z.number().optional(),
   /** A request to pause or cancel that the active run has not acted on yet. */
   asked: z.strictObject({ wish: z.enum(['pause', 'cancel']), by: z.string().optional(), atMs: z.number() }).optional(),

@@ -24,7 +24,7 @@ export interface DisplayedRun {
   readonly rows: readonly MachineStatusRow[];
   /** The log lines of the most recent journal entries, oldest first. */
   readonly recentLog: readonly (RunLogLine & { readonly atMs: number })[];
-  /** It is missing before the run has a plan and after it has ended. */
+  /** The nodes and guests for the cluster map. The field is missing before the run has a plan and after the run has ended. */
   readonly layout?: ClusterLayout;
   /** The runs before this one, oldest first. */
   readonly earlierRuns: readonly RunState[];
@@ -41,11 +41,13 @@ export interface WebUiStoredData {
   readonly planned?: DisplayedPlan;
   readonly inventory: QueryResult<Inventory>;
   readonly fingerprint: StateFingerprint;
-  /** Holds what is expensive to render. It is replaced whenever the stored data changes. */
+  /** Caches values that are expensive to render. The cache is replaced whenever the stored data changes. */
   readonly cache: RenderCache;
 }
 
-/** While these texts stay the same, nothing needs to be read again. */
+/**
+ * Strings that change whenever the stored runs, plans or inventory change. While they stay the same, those files need not be read again.
+ */
 export interface StateFingerprint {
   readonly runsAndPlans: string;
   readonly inventory: string;
@@ -54,7 +56,11 @@ export interface StateFingerprint {
 const maxRecentEntries = 20;
 const journalTailBytes = 4096;
 
-/** @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second. */
+/**
+ * Reads the runs, plans and inventory that the web UI shows.
+ *
+ * @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second.
+ */
 export async function readWebUiStoredData(store: StateStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
   const fingerprint = await readStateFingerprint(store);
   if (previous !== undefined && isSameFingerprint(fingerprint, previous.fingerprint)) return addStepProgress(store, previous);
@@ -108,7 +114,8 @@ async function readDisplayedRun(
 
 async function readLayout(store: StateStore, state: RunState, previous: DisplayedRun | undefined): Promise<ClusterLayout | undefined> {
   if (state.plan === undefined || isRunOver(state)) return undefined;
-  // The snapshot is large, and is only written together with a plan.
+  // The cluster state in `snapshot.json` is large and is only written together with a plan, so the file is read again only if the plan has
+  // changed.
   if (previous?.state.plan?.takenAtMs === state.plan.takenAtMs) return previous.layout;
   return parseClusterLayout((await store.read(`runs/${state.run}/snapshot.json`)) ?? '');
 }

@@ -16,7 +16,10 @@ const quickAnswerTimeoutMs = 3000;
 export interface RootHelperClient {
   /** Returns the cached data that only root can read, if there is any, and refreshes it in the background if it is too old. */
   getFacts(ticket: string, from: string, maxAgeMs?: number): WebUiRootOnlyData | undefined;
-  /** Returns false if the timer is off or starts runs without an approval. It returns true if the root helper does not say. */
+  /**
+   * Asks whether scheduled runs may need an approved plan. Returns false if the systemd timer is off or starts runs without an approval,
+   * and true otherwise, including when the root helper gives no answer.
+   */
   mayNeedApproval(ticket: string, from: string): Promise<boolean>;
   /** Makes the next call of `getFacts` refresh the data. */
   expireFacts(): void;
@@ -107,7 +110,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       const result = await sendAction(request);
       if (getClusterVisibility(account.permissions) !== 'full') expireFacts();
       else {
-        // The action may have changed a hold or an approval. The old data is dropped, so that no page contradicts the answer.
+        // The action may have changed a hold or a plan approval. The cached data is dropped, so that no page shows the state from before
+        // the action.
         cached = undefined;
         void refreshFacts(request.ticket, request.from);
       }

@@ -83,7 +83,10 @@ const pollIntervalMs = 500;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
-/** While the service is active but has no run yet, the root helper is asked this often whether it is waiting for a failed check. */
+/**
+ * How often the root-only data is refreshed while the proxroll service is active but has not begun a run. That data shows whether the
+ * service is waiting for a failed check to pass.
+ */
 const startingFactsTtlMs = 30_000;
 
 const notFound = markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`;
@@ -153,7 +156,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, stored)),
     };
     if (getClusterVisibility(account.permissions) !== 'full') {
-      // The root helper redacts its answers to such an account, whereas its answers to others may name hidden nodes and guests.
+      // A user who may see only part of the cluster is shown only their own requests, whose answers the root helper has redacted. Answers
+      // to other users may name nodes and guests that this user must not see.
       const isOwnRequest = request?.by === account.name && request.isRedacted;
       return {
         data: isOwnRequest ? { ...shared, request } : shared,
@@ -212,7 +216,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   async function loadViewData(): Promise<WebUiViewData> {
     const stored = await readWebUiStoredData(store, latest?.stored);
     const isServiceActive = await dependencies.isServiceActive();
-    // The next start of the timer, the approval and the record of a refused start all change when the service starts or ends.
+    // When the proxroll service starts or stops, the next scheduled start, the plan approval and the last refused start can change, so the
+    // cached values are expired.
     if (latest !== undefined && latest.isServiceActive !== isServiceActive) root.expireFacts();
     return (latest = { nowMs: clock.now(), serverStartedAtMs, stored, isServiceActive });
   }
@@ -287,7 +292,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
             if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.account.permissions)) return send('login', '');
             ({ permissions } = login.account);
             const { data, inventory, viewer, views } = await openView(login.account, ticket, from);
-            // The table depends on each browser's filter, so only its version is sent, and the browser fetches it again.
+            // The machine table depends on each browser's filter, so only a version string is sent. The browser fetches the table again
+            // when that string changes.
             const parts = [
               ['inventory', getInventoryTableVersion(inventory, data.nowMs)] as const,
               ...Object.entries(views.home(data, viewer, inventory)).map(([id, { source }]) => [id, source] as const),
@@ -349,7 +355,10 @@ function buildAssetResponse(type: string, body: string): WebUiResponse {
   return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': `${type}; charset=utf-8` }, body };
 }
 
-/** The stored report is also mailed and opened as a file, so it gets its link to the web UI only when it is served. */
+/**
+ * Adds a link to the overview to a run's HTML report. The stored report has no such link, because it is also sent by email and opened as a
+ * file.
+ */
 function addBackLink(reportHtml: string): string {
   return reportHtml.replace('<header>', '<header><p><a href="/">&larr; Back to the overview</a></p>');
 }

@@ -18,7 +18,7 @@ export const tableFilters = {
 
 export type TableFilter = keyof typeof tableFilters;
 
-/** Each column has a sort value. Rows without one come last in either direction. */
+/** For each column, a function that returns the value to sort a row by. Rows without a value come last in both sort directions. */
 const sortValues = {
   name: ({ row }) => row.name,
   status: ({ row, status }) => (row.enrolled ? updateStatuses.indexOf(status) : undefined),
@@ -70,7 +70,11 @@ export interface TablePage {
   readonly pages: number;
 }
 
-/** @param rows - All rows, worst first. Rows with equal sort values keep that order. */
+/**
+ * Filters and sorts the machine table, and returns the requested page.
+ *
+ * @param rows - All rows, with the worst status first. Rows with equal sort values keep that order.
+ */
 export function selectTablePage(rows: readonly AssessedRow[], { q, show, sort, order, page: requestedPage }: TableSelection): TablePage {
   const words = q.toLowerCase().split(/\s+/).filter(Boolean);
   const matching = rows.filter((assessed) => tableFilters[show](assessed) && words.every((word) => containsWord(assessed, word)));

@@ -14,8 +14,9 @@ import {
 import { assessInventory } from './status.ts';
 
 /**
- * Debian and Ubuntu publish security fixes in a separate repository, so their other updates are known not to be such fixes. Proxmox and
- * other vendors use one repository for everything.
+ * Classifies an update as a security fix, another update, or unclassified. Debian and Ubuntu publish security fixes in a separate
+ * repository, so their other updates are known not to be security fixes. Proxmox and other vendors use one repository for everything, so
+ * their updates may remain unclassified.
  *
  * @param marksSecurityUpdates - True if the package manager identifies the security updates of all repositories, as dnf does.
  */
@@ -38,7 +39,10 @@ export function resolvePackageListTime(
   return reported ?? (lastRefresh === undefined ? unknownValue('the age of its package lists is unknown') : knownValue(lastRefresh.atMs));
 }
 
-/** Adds what the previous row knew to a fresh row. If the machine could not be read, its last reading is kept beside the error. */
+/**
+ * Merges a machine's newly collected inventory row with its stored row. If the machine could not be inspected this time, the result keeps
+ * the previously collected update data together with the error.
+ */
 export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | undefined): InventoryRow {
   if (previous === undefined) return fresh;
   const before = new Map(previous.reading?.updates.map((update) => [update.name, update]));
@@ -60,7 +64,7 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
 }
 
 function mergeUpdate(update: PendingUpdate, before: PendingUpdate | undefined): PendingUpdate {
-  // A different installed version means that the earlier update was installed, so this one is new.
+  // If the installed version has changed, the previously pending update was installed, so the current update counts as newly seen.
   if (before === undefined || before.from !== update.from) return update;
   const { firstSeenAtMs, cves } = before;
   // A newer version includes the fixes of the version that it replaces.

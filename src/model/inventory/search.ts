@@ -14,11 +14,17 @@ export interface CveMatch {
   readonly sinceMs: number;
 }
 
-/** A machine without a match is not thereby unaffected: the CVE may have no fix yet, or the changelog may not name it. */
+/**
+ * The result of searching the inventory for a CVE. A machine without a match may still be vulnerable, because the CVE may have no fix yet
+ * or the changelog may not mention it.
+ */
 export interface CveSearch {
   readonly cve: string;
   readonly matches: readonly CveMatch[];
-  /** The titles of the enrolled machines whose data is not current, or that have an update whose changelog was not read. */
+  /**
+   * The machines that are selected for patching but could not be searched completely, because their update data is outdated or the
+   * changelog of a pending update was not read.
+   */
   readonly incomplete: readonly string[];
   readonly notEnrolled: number;
 }

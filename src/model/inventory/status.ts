@@ -30,9 +30,9 @@ export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
-/** The refresh is daily, so this limit tolerates one missed refresh. */
+/** Inventory data older than this is stale. The inventory is refreshed daily, so the limit tolerates one missed refresh. */
 export const maxInventoryAgeMs = 2 * dayMs;
-/** A time further in the future than this comes from a wrong clock, and says nothing about the age of the data. */
+/** A timestamp that lies further in the future than this limit comes from a wrong clock, so it cannot show how old the data is. */
 const maxClockSkewMs = hourMs;
 
 export interface UpdateCounts {
@@ -48,32 +48,35 @@ export interface UpdateCounts {
 export interface AssessedRow {
   readonly row: InventoryRow;
   readonly status: UpdateStatus;
-  /** The counts are set only if the data is current. Otherwise they must be shown as unknown, never as 0. */
+  /** The numbers of pending updates, present only if the machine's data is current. Display missing counts as unknown, never as 0. */
   readonly counts?: UpdateCounts;
-  /** The counts of the last reading, however old it is. */
+  /** The numbers of pending updates at the last successful inspection of the machine, even if that data is stale. */
   readonly lastKnownCounts?: UpdateCounts;
   /** Why `counts` is missing, or why it is unknown whether a restart is needed. */
   readonly whyUnknown?: string;
-  /** The time of the reading or of the package lists, whichever is older. */
+  /** When the machine was last inspected or when it last fetched its package lists, whichever is earlier. */
   readonly dataAsOfMs?: number;
-  /** It is missing if unknown. */
+  /** Whether the machine needs a restart. The field is missing if that is unknown. */
   readonly needsRestart?: boolean;
   readonly isOutOfSupport: boolean;
 }
 
 export interface InventoryAssessment {
-  /** The worst status of the enrolled machines. It is `unknown` if there are none, or if rows may be missing. */
+  /**
+   * The worst status among the machines that are selected for patching. The status is `unknown` if no machine is selected, or if the
+   * inventory may lack some machines.
+   */
   readonly status: UpdateStatus;
-  /** All rows, worst first. Guests that are not enrolled come last. */
+  /** One row per machine, with the worst status first. Guests that are not selected for patching come last. */
   readonly rows: readonly AssessedRow[];
   readonly totals: InventoryTotals;
 }
 
-/** All numbers except `notEnrolled` cover only enrolled machines. */
+/** Totals over the enrolled machines, which are the machines selected for patching. Only `notEnrolled` counts the other machines. */
 export interface InventoryTotals {
   readonly enrolled: number;
   readonly notEnrolled: number;
-  /** The last known updates. They are a lower bound unless `unknown` is 0. */
+  /** The sum of each machine's last known pending updates. If `unknown` is above 0, the real numbers may be higher. */
   readonly updates: UpdateCounts;
   /** The machines whose data is missing, incomplete or stale. */
   readonly unknown: number;
@@ -82,7 +85,10 @@ export interface InventoryTotals {
   readonly skipped: number;
 }
 
-/** Assesses the given rows. To assess only what an account may see, filter the rows first. */
+/**
+ * Computes the update status of each machine and the overall totals. To cover only the machines that a user may see, filter the rows before
+ * calling this function.
+ */
 export function assessInventory(inventory: Pick<Inventory, 'rows' | 'guestListError'>, nowMs: number): InventoryAssessment {
   const rows = inventory.rows.map((row) => assessInventoryRow(row, nowMs)).sort(compareWorstFirst);
   const enrolled = rows.filter(({ row }) => row.enrolled);
@@ -143,13 +149,20 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   return finish(row.skipReason === undefined ? 'up-to-date' : 'skipped', current);
 }
 
-/** Returns why package lists of this age cannot show that nothing is pending, or `undefined` if they are recent. */
+/**
+ * Explains why the package lists cannot prove that a machine is up to date: they are too old, or their age is unknown. Returns `undefined`
+ * if the lists are recent.
+ */
 export function explainStalePackageLists(fetchedAtMs: UpdateReading['listsFetchedAtMs'], nowMs: number): string | undefined {
   if (!fetchedAtMs.known) return fetchedAtMs.why;
   return isRecent(fetchedAtMs.value, nowMs) ? undefined : 'its package lists have not been refreshed in the last two days';
 }
 
-/** @param supportEndsOn - The last supported day, as `YYYY-MM-DD`. */
+/**
+ * Returns true if the last day of vendor support has passed.
+ *
+ * @param supportEndsOn - The last supported day, as `YYYY-MM-DD`.
+ */
 export function hasSupportEnded(supportEndsOn: string | undefined, nowMs: number): boolean {
   return supportEndsOn !== undefined && nowMs >= getSupportEndMs(supportEndsOn);
 }

@@ -21,8 +21,8 @@ export const notificationKinds = [
 export type NotificationKind = (typeof notificationKinds)[number];
 
 /**
- * Receivers can subscribe to these topics as well as to kinds. `own-reboot` is the reboot of the node that runs proxroll, and `result` is
- * the end of any run that had something to do or to report.
+ * The topics to which a notification receiver can subscribe: every notification kind, plus two more. `own-reboot` is the reboot of the node
+ * that runs proxroll, and `result` is the end of any run that had something to do or to report.
  */
 export const notificationTopics = [...notificationKinds, 'own-reboot', 'result'] as const;
 export type NotificationTopic = (typeof notificationTopics)[number];

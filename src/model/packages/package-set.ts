@@ -8,7 +8,7 @@ export interface PackageChange {
   readonly to: string;
   /** The source repositories as apt prints them, such as `Debian-Security:12/oldstable-security`. */
   readonly origin: string;
-  /** True if the package's new changelog entries name a CVE. It is missing if they name none or have not been read. */
+  /** True if the package's new changelog entries mention a CVE. The field is missing if they mention no CVE or have not been read. */
   readonly namesCves?: true;
 }
 
@@ -21,14 +21,16 @@ export interface PackageSet {
   readonly phased?: readonly string[];
   /** The specific packages requested from apt, as `name=version`. The list is missing if all packages are upgraded. */
   readonly chosen?: readonly string[];
-  /** The available updates that `upgrade: security` leaves out. It is missing if there are none. */
+  /** The available updates that are not installed because of the setting `upgrade: security`. The field is missing if there are none. */
   readonly skipped?: SkippedUpdates;
 }
 
 export interface SkippedUpdates {
   readonly count: number;
   readonly includesKernel: boolean;
-  /** How many of the skipped updates have a changelog that could not be read, with the name and the reason for one of them. */
+  /**
+   * The number of skipped updates whose changelog could not be read. `name` and `why` give one such package as an example, with its error.
+   */
   readonly unread?: { readonly count: number; readonly name: string; readonly why: string };
 }
 

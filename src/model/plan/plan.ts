@@ -58,7 +58,7 @@ export interface MachinePlan {
    * allowed.
    */
   readonly lateRestart?: MachineStep;
-  /** True if no other machine is patched at the same time, because others depend on this one or because it has hooks. */
+  /** True if this machine must not be patched in parallel with another machine, because other machines depend on it or it has hooks. */
   readonly alone?: true;
   readonly hasHooks?: true;
   /** Phrases that describe the changes for display, such as `a new certificate`. */

@@ -108,7 +108,7 @@ export const propertiesByStepKind: Readonly<Record<NodeStepKind, StepKindPropert
     usuallyS: 30,
     work: 'waiting for healthy nodes',
   },
-  // The step may have to wait for a reboot that was already under way.
+  // Before it starts the OSDs, this step may have to wait for a node reboot that has already begun, so the reboot timeout applies.
   'start-osds': {
     deadlineKeys: ['reboot'],
     attempts: 'other',

@@ -129,7 +129,10 @@ export interface MachineStep extends StepBase {
   /** The guests whose disks are stored on this machine. They are shut down while the machine is patched. */
   readonly dependants?: readonly StorageDependentGuest[];
   readonly updateCommand?: PlannedUpdateCommand;
-  /** The machine's package manager. It is set on the step of an `update` command, because that plan may have no upgrade step. */
+  /**
+   * The machine's package manager. The step that runs the administrator's `update` command carries this value, because the machine's plan
+   * may contain no package upgrade step.
+   */
   readonly packageManager?: 'apt' | 'dnf' | 'apk';
 }
 

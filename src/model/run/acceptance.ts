@@ -1,6 +1,11 @@
-/** Defines how a finding is identified, so that an administrator can accept that one finding for the rest of a run. */
+/**
+ * Gives the problems that checks report (findings) stable ids, so that an administrator can use `--accept` to let a run continue despite
+ * one specific problem.
+ */
 
-/** The kinds of findings that an administrator may accept. A finding that endangers data or quorum must not be given a kind. */
+/**
+ * The kinds of problems that an administrator may override with `--accept`. Never add a kind for a problem that endangers data or quorum.
+ */
 export type AcceptableFindingKind =
   | 'interface'
   | 'corosync-link'
@@ -15,7 +20,7 @@ export type AcceptableFindingKind =
   | 'backup'
   | 'package-versions';
 
-/** Identifies a finding by its facts, so that its identity does not change with its wording. */
+/** Identifies a reported problem by its kind and the affected objects, so that rewording the message does not change the problem's id. */
 export interface FindingKey {
   readonly kind: AcceptableFindingKind;
   /** The names of everything that the finding covers, such as an interface or the VMIDs of several guests. Their order does not matter. */

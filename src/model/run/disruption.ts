@@ -1,4 +1,7 @@
-/** A disruption is the period in which a run may interrupt the service of one node, guest or other machine. */
+/**
+ * Types for the period in which a run may interrupt the service of a node, guest or other machine, for example by upgrading, rebooting or
+ * shutting it down. The code calls this period a disruption.
+ */
 import type { GuestKind } from '../guests/guest.ts';
 
 export interface DisruptedMachine {
@@ -8,13 +11,19 @@ export interface DisruptedMachine {
   readonly title: string;
   /** The plain name, such as `pve2` or `db`. */
   readonly name: string;
-  /** The title of the machine whose update causes the disruption. It differs from `title` for a guest that stops for its node or storage. */
+  /**
+   * The title of the machine that is being patched. This is usually the same as `title`. For a guest that is shut down because its node or
+   * storage server is patched, it is the title of that node or server.
+   */
   readonly turn: string;
-  /** `node` is where the guest ran when the disruption began. */
+  /** Details that only a guest has. `node` is the node that hosted the guest before the run began to patch it or shut it down. */
   readonly guest?: { readonly vmid: number; readonly kind: GuestKind; readonly node: string; readonly tags: readonly string[] };
   /** The machine's key under `machines` in the configuration. For a UniFi device, this is the key of its controller. */
   readonly configKey?: string;
 }
 
-/** Says how a disruption or a run ended. Only a run can end with `nothing-to-do`, and only `paused` is followed by another outcome. */
+/**
+ * The result of the work on one machine, or of a whole run. Only a whole run can end with `nothing-to-do`. Every result is final except
+ * `paused`, which is followed by another result later.
+ */
 export type DisruptionOutcome = 'success' | 'nothing-to-do' | 'failed' | 'paused' | 'cancelled';

@@ -58,7 +58,10 @@ export type RunEvent =
       readonly version: string;
       readonly settings?: readonly string[];
       readonly by?: string;
-      /** All findings that have been accepted for this run so far. The list is present only if this event adds to it. */
+      /**
+       * All check findings that the administrator has overridden with `--accept` in this run so far. The list is present only if this event
+       * adds a finding.
+       */
       readonly accepted?: readonly AcceptedFinding[];
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
@@ -71,7 +74,7 @@ export type RunEvent =
       readonly before?: NodeHealthBaseline;
       /** The reason why the node is not rebooted although it needs a reboot. */
       readonly left?: string;
-      /** True if the node does not reboot, and its Ceph daemons run old code. */
+      /** True if the node is not rebooted and its Ceph daemons still run the binaries from before an upgrade. */
       readonly hasOutdatedCeph?: true;
       readonly failed?: MachinePatchFailure;
     }
@@ -94,8 +97,8 @@ export type RunEvent =
     }
   | { readonly type: 'loan.taken'; readonly loan: TemporaryChange }
   /**
-   * A temporary change was reverted. `gone` means that the guest no longer exists. `rebootCalledOff` means that the change prepared a
-   * reboot, and that the node was found still running in the same boot.
+   * A temporary change was reverted. `gone` means that the affected guest no longer exists. `rebootCalledOff` means that the change was
+   * made in preparation for a reboot, but the node turned out not to have rebooted.
    */
   | {
       readonly type: 'loan.returned';
@@ -147,7 +150,7 @@ export type RunEvent =
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
-      /** True if the machine's `update` command exited with 0. That does not show whether it changed anything. */
+      /** True if the machine's `update` command exited with code 0. The exit code does not show whether the command changed anything. */
       readonly ranUpdateCommand?: true;
       /** True if the node could not be drained, so the run skipped it and continued. */
       readonly givenUp?: true;
@@ -155,7 +158,10 @@ export type RunEvent =
       readonly failed?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
-      /** True if the node's Ceph daemons run old code. They are restarted after the last node, and `ceph.done` has the result. */
+      /**
+       * True if the node's Ceph daemons still run outdated binaries. They are restarted after the last node has been patched, and the
+       * `ceph.done` event records the result.
+       */
       readonly hasOutdatedCeph?: true;
     }
   /** `restarted` counts the node's Ceph daemons that were restarted. `left` describes those that still run old code, with the reasons. */

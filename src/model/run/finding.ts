@@ -22,9 +22,9 @@ export interface Finding {
   readonly passes?: true;
   /** True if the run can start but will not reboot a node that needs a reboot. */
   readonly leavesReboot?: true;
-  /** A check sets this only on a finding that an administrator may accept. */
+  /** Identifies the problem for `--accept`. A check sets the key only for a problem that an administrator may override. */
   readonly key?: FindingKey;
-  /** The value for `--accept`. It is present if the finding can be accepted or has been accepted. */
+  /** The id to pass to `--accept`. It is present if the administrator can override this problem or has already done so. */
   readonly id?: string;
 }
 

@@ -1,4 +1,7 @@
-/** A hook is a pair of commands that the administrator has configured to run before and after the run, or the disruption of a machine. */
+/**
+ * Types and helpers for hooks. A hook is a pair of commands that the administrator configures to run before and after a whole run, or
+ * before and after a machine is patched or shut down.
+ */
 import { formatDuration } from '../text/format.ts';
 import type { TimeInterval } from '../time/active-duration.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
@@ -10,11 +13,14 @@ export const hookScopes = ['run', 'nodes', 'guests', 'machines'] as const;
 export type HookScope = (typeof hookScopes)[number];
 export type HookPhase = 'before' | 'after';
 
-/** No machine can have this title, because machine names cannot contain a slash. */
+/**
+ * The placeholder that hooks for the whole run use instead of a machine title. It cannot collide with a real title, because machine names
+ * cannot contain a slash.
+ */
 const runTurn = '/run';
 export const wholeRunSubject = { kind: 'run', title: 'the run', turn: runTurn } as const;
 
-/** What a hook surrounds. */
+/** The machine, or the whole run, before and after which a hook's commands are executed. */
 export type HookSubject = DisruptedMachine | typeof wholeRunSubject;
 
 /** Everything that is needed to execute one of a hook's commands. */
@@ -25,14 +31,14 @@ export interface HookCall {
   readonly subject: HookSubject;
   readonly command: readonly string[];
   readonly timeoutMs: number;
-  /** Only an "after" command gets an outcome. */
+  /** The result of the work on the machine, or of the whole run. It is passed only to a hook's "after" command. */
   readonly outcome?: DisruptionOutcome;
 }
 
 export type HookResult =
   | { readonly kind: 'exited'; readonly exitCode: number }
   | { readonly kind: 'timed-out' | 'too-much-output' }
-  /** The command left no result: it never started, its node rebooted, or someone stopped its unit. */
+  /** The command has no exit status, because it never started, the node rebooted, or someone stopped the command's systemd unit. */
   | { readonly kind: 'interrupted' };
 
 export interface HookCompletion {
@@ -45,16 +51,16 @@ export interface HookCompletion {
 
 /** One execution of a hook's command, as the journal records it. */
 export interface HookExecution extends HookCall {
-  /** Counts the executions of the run, starting at 1. The number is part of the name of the command's systemd unit. */
+  /** The position of this command among all hook commands of the run, starting at 1. The name of its systemd unit contains this number. */
   readonly number: number;
   readonly startedAtMs: number;
   /** How often the run had been resumed from a pause when the command started. */
   readonly resumedPauses: number;
-  /** This is missing while the command runs. */
+  /** The command's result and end time. The field is missing while the command is still running. */
   readonly end?: HookCompletion & { readonly atMs: number };
 }
 
-/** A hook as a plan lists it. `subjects` has the titles of everything that the hook is expected to surround. */
+/** A hook as it appears in a plan. `subjects` lists the machines (or the whole run) for which the hook is expected to be executed. */
 export interface PlannedHook {
   readonly name: string;
   readonly before?: readonly string[];
@@ -66,7 +72,10 @@ export interface PlannedHook {
 export const hookRetryExitCode = 75;
 export const maxHookOutputBytes = 1_000_000;
 
-/** A guest is identified by its VMID, because its name may change or be unknown for a while. */
+/**
+ * Returns a stable id for the machine or run for which a hook is executed. A guest is identified by its VMID, because its name may change
+ * or be unknown for a while.
+ */
 export function getHookSubjectId(subject: HookSubject): string {
   if (subject.kind === 'run') return 'run';
   return `${subject.kind}/${subject.guest?.vmid ?? subject.title}`;
@@ -77,7 +86,7 @@ export function formatHookTitle({ hook, phase, subject }: Pick<HookCall, 'hook' 
   return `hook ${hook} ${phase} ${subject.title}`;
 }
 
-/** Returns a phrase that completes a sentence whose subject is the hook. */
+/** Describes the result of a hook command as a phrase that follows the hook's name, such as `failed with exit code 1`. */
 export function describeHookResult(result: HookResult, timeoutMs: number): string {
   switch (result.kind) {
     case 'exited':
@@ -99,7 +108,10 @@ export function summarizeHookOutput({ output }: Pick<HookCompletion, 'output'>):
   return output.slice(-3).join(' / ');
 }
 
-/** Returns the variables that tell a command what it surrounds. Names are passed only here, so that no shell can mistake them for code. */
+/**
+ * Builds the environment variables that tell a hook command for which machine and phase it runs. Machine names are passed only in the
+ * environment, so that a shell cannot interpret them as code.
+ */
 export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall): Readonly<Record<string, string>> {
   const machine = subject.kind === 'run' ? undefined : subject;
   const values = {
@@ -130,7 +142,10 @@ export function describePlannedHook({ before, after, subjects }: PlannedHook): s
   ].join('; ');
 }
 
-/** Commands are shown to accounts that cannot read the configuration, and an argument may hold a secret such as a ping URL. */
+/**
+ * Formats a hook command with likely secrets removed. The result is shown to users who cannot read the configuration, and an argument may
+ * contain a secret such as a ping URL.
+ */
 function formatRedactedCommand(command: readonly string[]): string {
   return posixQuoteAll(command.map(redactLikelySecrets));
 }

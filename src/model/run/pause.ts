@@ -74,7 +74,7 @@ export interface PauseReason {
    * The VMIDs of the stopped or unresponsive guests that caused the pause. If the user resumes the run, their state is treated as accepted.
    */
   readonly guestsDown?: readonly number[];
-  /** The causes of the pause that the user may accept with `proxroll resume --accept`. Resuming alone does not accept them. */
+  /** The problems behind the pause that the user may override with `proxroll resume --accept`. A plain `resume` does not override them. */
   readonly acceptable?: readonly AcceptableFinding[];
 }
 

@@ -8,7 +8,7 @@ export interface AlertLabelMatcher {
   readonly isEqual: boolean;
 }
 
-/** A silence that a run wants to exist. Alertmanager chooses the id, so the run finds the silence again by its unique comment. */
+/** An Alertmanager silence that a run needs. Alertmanager assigns the id, so the run finds its silence again by the unique comment. */
 export interface DesiredSilence {
   readonly comment: string;
   readonly matchers: readonly AlertLabelMatcher[];

@@ -21,14 +21,17 @@ interface GuestChangeBase<K extends string> {
   readonly home: string;
 }
 
-/** A hook's "after" command has yet to succeed. `node` is the node that runs proxroll, and therefore the command. */
+/**
+ * Records that a hook's "after" command still has to run successfully. `node` is the node that runs proxroll, where the command is
+ * executed.
+ */
 export interface PendingAfterHook extends NodeChangeBase<'hook'> {
   readonly call: HookCall;
 }
 
 /**
- * The alerts of the machine `subject` are silenced in the Alertmanager at `server`, while the machine `turn` is patched. `node` is the node
- * that runs proxroll.
+ * Records the Alertmanager silences that were created for a machine. `subject` is the machine whose alerts are silenced, `turn` is the
+ * machine that is being patched, `server` is the Alertmanager, and `node` is the node that runs proxroll.
  */
 export interface SilenceChange extends NodeChangeBase<'silence'> {
   readonly subject: string;
@@ -43,7 +46,10 @@ export type TemporaryChange =
   | NodeChangeBase<'ha-maintenance' | 'proxlb'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
   | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
-  /** The node's OSDs are stopped for its reboot, after which they start by themselves. `bootId` identifies the boot in which they stopped. */
+  /**
+   * The node's OSDs were stopped before its reboot, and start automatically when it boots. `bootId` is the node's boot id at the time when
+   * the OSDs were stopped.
+   */
   | (NodeChangeBase<'osds-stopped'> & { readonly osds: readonly number[]; readonly bootId: string })
   /** The HA manager's balancer is disabled. `crs` is the original value in datacenter.cfg, and `during` is the temporary one. */
   | (NodeChangeBase<'rebalance'> & { readonly crs: string; readonly during: string })

@@ -98,10 +98,10 @@ function normalizeTimeZoneCase(name: string): string {
   return timeZone.toLowerCase() === name.toLowerCase() ? timeZone : name;
 }
 
-/** Four years contain every month length, including that of a leap February. */
+/** The number of days for which scheduled starts are listed. Four years contain every month length, including a February with 29 days. */
 const sampleDays = 4 * 365 + 1;
 
-/** Lists when a start is due over the next years, as wall-clock minutes since 1970. */
+/** Lists every occurrence of a schedule entry in the next four years, as local wall-clock times in minutes since 1970. */
 export function listWallClockStarts(start: ScheduledStart, nowMs: number): readonly number[] {
   const today = Math.floor(nowMs / 60_000 / minutesPerDay);
   const days = Array.from({ length: sampleDays }, (_, offset) => today + offset);

@@ -130,7 +130,8 @@ function estimateRemainingTime(
   for (const step of row.steps) {
     const stepState = state.steps.get(step.id);
     if (stepState?.status === 'done') continue;
-    // A guest or machine takes a small part of a run, so guessing one of its steps is better than withholding the end time.
+    // Patching a guest or an external machine takes only a small part of a run. If such a step has no estimate, a default duration is used,
+    // because a rough end time is more useful than none.
     const typical =
       estimateStep(state, step, stats) ??
       (isMachineStep(step) && step.usuallyS !== undefined ? defaultDurationPercentiles(step.usuallyS) : undefined);

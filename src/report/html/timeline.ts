@@ -12,7 +12,7 @@ interface StepColour {
   readonly className: string;
   readonly label: string;
   readonly nodeWork?: readonly StepCategory[];
-  /** Matches the step kinds of guests and other machines, which have no category. */
+  /** Matches the kinds of the steps that patch guests and external machines, because those steps have no category to match by. */
   readonly machineKinds?: RegExp;
 }
 

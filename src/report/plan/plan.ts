@@ -83,7 +83,10 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   ].join('\n');
 }
 
-/** A machine that is skipped may have pending updates, so an empty plan is an all-clear only if none is skipped. */
+/**
+ * Chooses the headline for a plan without steps. A skipped machine may have pending updates, so the headline says "nothing to do" only if
+ * every machine was skipped for being up to date.
+ */
 function chooseEmptyPlanHeadline({ left }: Plan): string {
   return left.every(isSkippedAsUpToDate) ? 'nothing to do' : 'nothing is planned';
 }

@@ -61,7 +61,7 @@ export interface RunReport {
   readonly left: readonly SkippedMachine[];
   /** The updates that `upgrade: security` left out on machines that were patched. */
   readonly skippedUpdates?: readonly SkippedMachine[];
-  /** The CVEs that the installed updates name. It is missing if none are known. */
+  /** The CVEs that the changelogs of the installed updates mention. The field is missing if no CVE is known. */
   readonly cves?: readonly MachineCveResult[];
   /** The cluster-wide steps, which do not belong to the update of a single node. */
   readonly shared: readonly StepTimeSpan[];

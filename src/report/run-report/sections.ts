@@ -158,7 +158,7 @@ export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'pla
   ].join(', ');
 }
 
-/** A kernel update can name thousands of CVEs. The JSON report lists all of them. */
+/** Limits the CVE ids in one table row, because a kernel update can fix thousands of CVEs. The JSON report lists all of them. */
 const maxCveIdsPerRow = 100;
 
 function buildCvesSection(results: readonly MachineCveResult[]): ReportSection {
@@ -309,7 +309,10 @@ function buildFindingsSection({ findings, warnings }: RunReport): ReportSection 
   };
 }
 
-/** Of a series of attempts in which a command was not ready, only the last is shown. */
+/**
+ * Builds the report's table of hook commands. If a command asked to be retried several times in a row, only the last of those attempts is
+ * shown.
+ */
 function buildHooksSection(hooks: NonNullable<RunReport['hooks']>): ReportSection {
   const verdicts = hooks.map(({ end }) => (end === undefined ? undefined : judgeHookResult(end.result)));
   const titles = hooks.map(formatHookTitle);

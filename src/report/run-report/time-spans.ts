@@ -130,7 +130,8 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       }
       case 'loan.taken':
       case 'loan.returned': {
-        // A reboot that was called off after the node's OSDs had stopped has changed nothing, unless they are stopped again.
+        // If the reboot was cancelled after the node's OSDs had been stopped, the reboot step is marked as having changed nothing. The mark
+        // is removed if the OSDs are stopped again.
         if (event.loan.kind !== 'osds-stopped') break;
         const isCalledOff = event.type === 'loan.returned' && event.rebootCalledOff === true;
         updateLatestSpan(steps, buildNodeStepId(event.loan.node, 'reboot'), ({ untouched: _, ...span }) =>

@@ -54,7 +54,7 @@ function buildRow(state: RunState, node: string): MachineStatusRow {
   const began = stepStates.flatMap((step) => step.firstAtMs ?? (step.status === 'waiting' ? [] : [step.startedAtMs]));
   const beganAtMs = began.length === 0 ? undefined : Math.min(...began);
   const next = steps.find((step) => state.steps.get(step.id)?.status !== 'done');
-  // A node whose turn has ended is worked on again while its Ceph daemons restart.
+  // A node that has already been patched is shown as in progress again while its Ceph daemons restart.
   const done = inFlight?.step.kind === 'restart-ceph' ? undefined : state.nodesDone.find((other) => other.node === node);
   const current = inFlight?.step ?? (began.length > 0 ? next : undefined);
   const status = getRowStatus(state, node, done, current);
@@ -141,7 +141,10 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
   return [...scheduled, ...remaining.filter((step) => !ids.has(step.id))];
 }
 
-/** Lists the node's Ceph restarts. Those of the plan stand in for them until they are scheduled, unless the node turned out to need none. */
+/**
+ * Lists the steps that restart the node's Ceph daemons. Until the run has scheduled the actual restarts, the restarts predicted by the plan
+ * are returned, unless the node has turned out to need no restart.
+ */
 function listCephRestartSteps({ plan, steps, nodesDone }: RunState, node: string): readonly Step[] {
   const isOwnRestart = (step: Step) => step.kind === 'restart-ceph' && step.node === node;
   const scheduled = [...steps.values()].map(({ step }) => step).filter(isOwnRestart);

@@ -28,7 +28,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   const { status, done, step } = row;
   if (done !== undefined) {
     const result = getFinalMachineResult(done, state);
-    // The node's turn has ended, but its Ceph daemons restart only after the last node.
+    // The node has been patched, but its Ceph daemons are restarted only after all other nodes have been patched too.
     return status === 'waiting' ? { ...result, word: 'waiting' } : result;
   }
   if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
@@ -279,7 +279,7 @@ export function listPauseDetails(
     ['seen', seen],
     ['next', next],
     ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes)] as const]),
-    // A paused run does not watch the cluster, so the guests may have been started since.
+    // A paused run does not monitor the cluster, so the line includes a time: someone may have started the guests since then.
     ...(guestsDown.length === 0 ? [] : [['down', `${guestsDown.join(', ')} (as of ${formatTimeOfDay(atMs)})`] as const]),
   ];
 }

@@ -12,7 +12,12 @@ export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs:
   return stored.known ? buildSummary(stored.value, assessInventory(stored.value, nowMs)) : buildUnknownInventoryJson(stored.why);
 }
 
-/** @param withPackages - The packages are left out of the overview, because a large cluster has hundreds of thousands. */
+/**
+ * Builds the JSON document with the inventory's totals and one entry per machine.
+ *
+ * @param withPackages - Whether to list each machine's packages. The overview omits them, because a large cluster has hundreds of
+ * thousands.
+ */
 export function buildInventoryJson(inventory: Inventory, assessment: InventoryAssessment, withPackages: boolean): object {
   return { ...buildSummary(inventory, assessment), machines: assessment.rows.map((row) => buildMachineJson(row, withPackages)) };
 }

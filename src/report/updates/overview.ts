@@ -88,7 +88,7 @@ export function formatUpdateCounts({ pending, security, unclassified }: UpdateCo
 
 function formatCells({ row, status, counts, lastKnownCounts, dataAsOfMs }: AssessedRow, nowMs: number): readonly string[] {
   const unknown = row.enrolled ? 'unknown' : '-';
-  // Old data can prove that updates are pending, but not that there are none.
+  // Stale data can prove that updates are pending, but not that a machine is up to date, so a count of 0 is shown as unknown.
   const formatLowerBound = (count = 0) => (count === 0 ? unknown : `${count} or more`);
   return [
     row.title,

@@ -54,7 +54,7 @@ export async function listGuestUpdateStatuses(
       const hostShell = { shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
       const reported = inspection.system?.family.includes('debian') === true ? await readPackageListsFetchedAtMs(hostShell) : undefined;
       const stale = explainStalePackageLists(resolvePackageListTime(reported, stored?.lastListRefresh), clock.now());
-      // Stale lists can prove that updates are pending, but not that there are none.
+      // Stale package lists can prove that updates are pending, but not that a guest is up to date, so a count of 0 is omitted.
       const keepIfProven = (count: number | undefined) => (stale !== undefined && count === 0 ? undefined : count);
       return { ...row, ...omitUndefined({ pending: keepIfProven(pending), security: keepIfProven(security), restartDue, stale }) };
     }),

@@ -65,7 +65,8 @@ export function getGuestSkipReason(
   configKey: string,
 ): SkipReason | undefined {
   const { vmid, tags } = guest;
-  // The name comes with the guest's status, so it is missing rather than different if the node reports nothing about the guest.
+  // Proxmox VE reports a guest's name together with its status. If the status is unknown, an empty name does not mean that the guest was
+  // renamed.
   if (guest.name === '' && !guest.status.known) return getNotRunningSkipReason(guest);
   if (guest.name !== name)
     return {

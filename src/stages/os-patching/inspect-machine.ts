@@ -100,7 +100,7 @@ export type MachineInspection =
       readonly observed?: ObservedUpdates;
     };
 
-/** What is pending on a machine, regardless of what the configuration selects and of whether the machine can be patched now. */
+/** All pending updates and restart reasons of a machine, even if the configuration excludes them or the machine cannot be patched now. */
 export interface ObservedUpdates {
   readonly available: PackageSet;
   readonly restart: readonly string[];

@@ -200,7 +200,7 @@ export function planMachinePatching(
     ...(isEmptyPackageSet(pending) ? [] : [packages]),
     ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
   ];
-  // An empty set is kept for the sake of its skipped updates, which the report would otherwise not mention.
+  // An empty package set stays in the plan if it records skipped updates, because the report would otherwise not mention those updates.
   const hasSet = !isEmptyPackageSet(pending) || (updateCommand !== undefined && pending.skipped !== undefined);
   return {
     stage,

@@ -18,7 +18,8 @@ export const pveStage: NodePatchStage = {
   steps: pveStepHandlers,
   discover: discoverCluster,
   check: (cluster, config, { accepted = [], ...scope }) => {
-    // Only the checks for an unfinished run are given temporary changes, and such a run continues with `proxroll resume`.
+    // `scope.loans` (the run's temporary changes) is set only when an unfinished run is checked. The advice must then name `proxroll
+    // resume` instead of `proxroll run`.
     const command = scope.loans === undefined ? 'run' : 'resume';
     return applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
   },

@@ -1,6 +1,6 @@
 /** Parses HTML from the server and merges it into the document. */
 
-/** The user controls these attributes, so an update from the server leaves them alone. */
+/** These attributes reflect what the user has done on the page, so an update from the server does not overwrite them. */
 const userStateAttributes: readonly string[] = ['open', 'disabled'];
 
 export function getElement<T extends HTMLElement = HTMLElement>(selector: string, root: ParentNode = document): T {

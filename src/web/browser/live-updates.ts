@@ -3,7 +3,7 @@ import { getElement, mergeNode } from './dom.ts';
 import { refreshPage, refreshStaticSections } from './page-refresh.ts';
 import { showToast } from './toast.ts';
 
-/** A node that loses power does not close the connection, so a silence of this length counts as a disconnect. */
+/** If no event arrives for this long, the stream counts as disconnected, because a node that loses power does not close the connection. */
 const maxSilenceMs = 30_000;
 const reconnectDelayMs = 3000;
 
@@ -14,7 +14,7 @@ let offlineSinceMs: number | undefined;
 export function followLiveUpdates(): void {
   lastEventAtMs = Date.now();
   connect();
-  // The server accepts only a few streams, so a hidden tab gives up its own.
+  // The server accepts only a few event streams at a time, so a hidden browser tab closes its stream.
   document.addEventListener('visibilitychange', () => {
     disconnect();
     lastEventAtMs = Date.now();

@@ -8,7 +8,7 @@ import type { WebUiAction } from '../page-actions.ts';
 export interface WebUiUser extends WebAccount {
   /** The CSRF token that every form of this account includes. */
   readonly token: string;
-  /** Lists what the account lacks to perform an action on the plan or run that is shown. */
+  /** Lists the Proxmox VE privileges that the user lacks to perform an action on the displayed plan or run. */
   findMissing(action: WebUiAction['wish']): readonly MissingPrivileges[];
 }
 
@@ -43,7 +43,10 @@ export function createCancelButton({ run, phase }: RunState): Button {
   };
 }
 
-/** Renders the buttons that the account may press. If any are not allowed, a note names the missing privileges for the first of them. */
+/**
+ * Renders the buttons that the user is allowed to press. If a button is omitted for lack of privileges, a note lists the privileges that
+ * the first such button needs.
+ */
 export function renderButtons(viewer: WebUiUser, ...buttons: readonly (Button | undefined)[]): SafeHtml {
   const checked = buttons.flatMap((button) => (button === undefined ? [] : { button, missing: viewer.findMissing(button.action) }));
   const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ button }) => renderButton(button, viewer));
@@ -59,7 +62,8 @@ function renderButton({ action, label, fields = {}, isPrimary, confirmation }: B
   const hidden = markup`${Object.entries(fields).map(([name, value]) => renderHiddenField(name, value))}`;
   const style = isPrimary === true ? 'primary' : '';
   if (confirmation === undefined) return renderActionForm(viewer, action, label, hidden, style);
-  // The id includes the fields. If a live update changes the plan or the pause, an open confirmation is replaced by a closed one.
+  // The element's id includes the form's field values. If a live update changes the plan or the pause, the id changes too, which closes an
+  // open confirmation.
   return markup`<details class="confirm" id="${['confirm', action, ...Object.values(fields)].join('-')}"><summary class="${style}"><span>${label}&hellip;</span><span>Go back</span></summary>
     <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}
     ${renderActionForm(viewer, action, confirmation.label, hidden, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;

@@ -12,7 +12,7 @@ import { renderSmall, type Tone } from './components.ts';
 /** Beyond these limits, guests are drawn as dots, and only those that are moving or down keep their names. */
 const maxNamedGuestsPerNode = 12;
 const maxRoomyNodes = 12;
-/** A node that reboots can take a hundred guests down at once, so even the named guests of a node are limited. */
+/** Limits how many affected guests are shown by name on one node, because a reboot can take a hundred guests down at once. */
 const maxHighlightedGuests = 6;
 
 interface NodeCard {
@@ -24,7 +24,11 @@ interface NodeCard {
   readonly incoming: readonly MappedGuest[];
 }
 
-/** @param isLive - False if the run is paused or interrupted, in which case nothing keeps the map current. */
+/**
+ * Renders one card per node, with the node's status and its guests.
+ *
+ * @param isLive - False if the run is paused or interrupted. The map may then be outdated, so its heading shows the time of the data.
+ */
 export function renderClusterMap(map: ClusterMap, state: RunState, rows: readonly MachineStatusRow[], isLive: boolean): SafeHtml {
   if (map.nodes.length === 0) return emptyHtml;
   const cards = map.nodes.map((node): NodeCard => {

@@ -32,7 +32,7 @@ export interface Tile {
   readonly value: string;
   readonly detail?: string;
   readonly tone?: Tone | undefined;
-  /** The address of the table selection that lists what the tile counts. */
+  /** A link to the machine table, filtered to the machines that this tile counts. */
   readonly href?: string;
 }
 

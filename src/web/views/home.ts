@@ -30,7 +30,10 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
   return { ...emptyHomeSections, now };
 }
 
-/** A run refreshes the inventory only after it has ended, which can take a minute or fail. */
+/**
+ * Renders a notice if the inventory is older than the last run. A run refreshes the inventory only after it has ended, and that refresh can
+ * take a minute or fail.
+ */
 function renderOutdatedNotice({ stored }: WebUiViewData, inventory: DisplayedInventory): SafeHtml {
   const isOutdated = inventory.known && inventory.value.refreshedAtMs < (stored.run?.state.lastAtMs ?? 0);
   return isOutdated ? markup`<p class="note neutral">The figures below were collected before the last run ended.</p>` : emptyHtml;

@@ -62,7 +62,7 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
   const { rows, totals, guestListError } = inventory.value;
   const { security, pending, unclassified, securitySinceMs } = totals.updates;
   const isIncomplete = totals.unknown > 0 || guestListError !== undefined;
-  // A machine without current data may add to any count, so a count is then only a lower bound and is never shown as 0.
+  // If any machine lacks current data, the real counts may be higher. A count is then shown as `3+`, and 0 is shown as `unknown`.
   const formatCount = (count: number) => (!isIncomplete ? String(count) : count === 0 ? 'unknown' : `${count}+`);
   const withUpdates = rows.filter(({ row, lastKnownCounts }) => row.enrolled && (lastKnownCounts?.pending ?? 0) > 0).length;
   const securityDetails = [

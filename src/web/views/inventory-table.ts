@@ -29,7 +29,10 @@ const filterLabels: readonly (readonly [TableFilter, string])[] = [
   ['not-enrolled', 'Not enrolled'],
 ];
 
-/** The stylesheet refers to the columns by position. The third entry is the order after the first click. */
+/**
+ * The table's columns, each with its key, its heading and the sort order after the first click. The stylesheet refers to the columns by
+ * position.
+ */
 const columns: readonly (readonly [TableColumn, string, TableSelection['order']])[] = [
   ['name', 'Machine', 'asc'],
   ['status', 'Status', 'asc'],
@@ -89,7 +92,8 @@ function renderPager({ rows, matches, offset, page, pages }: TablePage, selectio
   const renderLink = (target: number, label: string) =>
     target < 1 || target > pages ? emptyHtml : markup`<a data-select href="${buildTableUrl({ ...selection, page: target })}">${label}</a>`;
   const count = pages === 1 ? pluralize(matches, 'machine') : `${offset + 1} to ${offset + rows.length} of ${matches} machines`;
-  // Machines without data and changelogs that could not be read are not searched, so no match does not prove that a CVE is fixed.
+  // An empty search result does not prove that a CVE is fixed, because the search misses machines without data and changelogs that could
+  // not be read.
   const text =
     matches === 0 && /^cve-/i.test(selection.q) ? 'No known pending update names this CVE. Machines may still be affected.' : count;
   return markup`<p class="pager"><span role="status">${text}</span>${renderLink(page - 1, 'Previous')}${renderLink(page + 1, 'Next')}</p>`;
@@ -129,7 +133,7 @@ function renderRow(assessed: AssessedRow, nowMs: number): SafeHtml {
   return markup`<tr><th scope="row"><a href="${getMachineDetailsPath(row)}">${row.name || row.title}</a> ${renderSmall(describeMachineKind(row))}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
 }
 
-/** The end of support is mentioned in the table only if it is this close. The details always have it. */
+/** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */
 const supportNoticeMs = 180 * 24 * 3_600_000;
 
 function renderRelease({ row: { release }, isOutOfSupport }: AssessedRow, nowMs: number): SafeHtml | undefined {

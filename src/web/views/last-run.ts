@@ -11,7 +11,7 @@ import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
 import { formatAge } from './components.ts';
 
-/** The result stays at the top of the page for this long, so that a run at night is still there in the morning. */
+/** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
 const maxListedFollowUps = 10;
 
@@ -36,7 +36,10 @@ export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
   }</p>`;
 }
 
-/** A run that failed or left temporary changes in place stays at the top until the next run. */
+/**
+ * Returns true if the run's result belongs at the top of the page. That is the case for a recent run and, until the next run, for a run
+ * that failed, left health problems or did not revert its temporary changes.
+ */
 function isProminent(state: RunState, nowMs: number): boolean {
   return nowMs - state.lastAtMs < prominentForMs || state.loans.length > 0 || hasRunFailuresOrHealthProblems(state);
 }

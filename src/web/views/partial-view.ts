@@ -50,7 +50,11 @@ export function renderRestrictedRunReport(state: RunState, { permissions }: WebU
   return markup`<h1>${describeRunPhase(state)}</h1>${renderRunTimes(state)}${notice}${renderRunMachines(state, permissions)}`;
 }
 
-/** @param mayNeedApproval - False if the timer is known to be off or to start runs without an approval. */
+/**
+ * Renders the plan page for a user who may audit only part of the cluster.
+ *
+ * @param mayNeedApproval - False if the systemd timer is known to be off or to start runs without an approval.
+ */
 export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
   const { planned } = data.stored;
   const state = findUnfinishedDisplayedRun(data.stored)?.state;
@@ -149,7 +153,8 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
   const rows = buildMachineStatusRows(state);
   const toLine = (row: MachineStatusRow): Line => ({ name: row.node, text: describeRow(row, state), status: row.status });
   const plannedNodes = new Set(state.plan?.tracks.map(({ node }) => node));
-  // Before there is a plan, a row may be any kind of machine, and must not be mistaken for a node that has been removed.
+  // Only rows that are known to be nodes are kept. Before the run has a plan, a row may also be a guest or an external machine, and must
+  // not be mistaken for a node that was removed from the cluster.
   const nodes = rows.filter(({ node }) => (plannedNodes.has(node) || permissions.nodes.has(node)) && mayAuditNode(permissions, node));
   const auditable = new Set(
     state.plan?.machines?.flatMap((machine) => {
@@ -171,7 +176,7 @@ function describeRow({ status, step, done }: MachineStatusRow, state: RunState):
   return `${status === 'left' ? 'stopped' : status}${step === undefined ? '' : ` at ${formatStepName(step.kind)}`}`;
 }
 
-/** A guest's own activity text is not used, because it can name nodes that the account may not see. */
+/** Fixed texts for each guest state. The guest's `activity` text is not used, because it can name nodes that the user may not see. */
 const linesByGuestState: Partial<Record<MappedGuest['state'], Omit<Line, 'name'>>> = {
   down: { text: 'is down', status: 'left' },
   moving: { text: 'is being migrated', status: 'working' },

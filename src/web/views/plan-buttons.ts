@@ -9,7 +9,7 @@ import { listDisplayedRuns, type DisplayedPlan, type WebUiStoredData, type WebUi
 import type { Button } from './buttons.ts';
 import { isRunStarting } from './start-notices.ts';
 
-/** An older plan cannot be started, because other packages are likely to be pending by then. */
+/** A plan older than this cannot be started from the web UI, because the pending packages have probably changed since it was made. */
 const maxPlanAgeMs = 24 * 3_600_000;
 
 export function isPlanOutdated(plan: Plan, nowMs: number): boolean {
@@ -27,7 +27,10 @@ export function describeLatestPlan(
   }));
 }
 
-/** The confirmation names only machines that the plan affects, and an account that may start the plan may see all of those. */
+/**
+ * Creates the button that starts the plan, or returns `undefined` if the plan cannot start now. The confirmation may name the affected
+ * machines, because a user who may start the plan may also see all of them.
+ */
 export function createStartButton(planned: DisplayedPlan, data: WebUiViewData): Button | undefined {
   const { plan, digest, findings } = planned;
   if (isEmptyPlan(plan) || findings.some(isBlockingFinding) || isPlanOutdated(plan, data.nowMs) || isRunStarting(data)) return undefined;
@@ -74,14 +77,20 @@ export function findNextWindowOpening({ rootFacts, nowMs }: WebUiViewData): numb
   return opensAtMs !== undefined && opensAtMs > nowMs ? opensAtMs : undefined;
 }
 
-/** An approval only has an effect if the timer is on and requires one. */
+/**
+ * Creates the button that approves the plan or withdraws its approval. Approving is offered only if the systemd timer is on and scheduled
+ * runs require an approval.
+ */
 export function createApprovalButton({ plan, digest }: DisplayedPlan, { rootFacts }: WebUiViewData): Button | undefined {
   if (rootFacts?.approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval' };
   if (isEmptyPlan(plan) || rootFacts?.requiresApproval !== true || rootFacts.nextRunAtMs === undefined) return undefined;
   return { action: 'approve', label: `Approve for ${formatWeekdayTime(rootFacts.nextRunAtMs)}`, fields: { plan: digest } };
 }
 
-/** The button controls only the hold of the whole cluster, which stops the timer. Holds of single nodes are released with the CLI. */
+/**
+ * Creates the button that sets or releases the cluster-wide hold, which suspends scheduled runs. Holds on single nodes are released with
+ * the CLI.
+ */
 export function createHoldButton({ rootFacts }: WebUiViewData): Button | undefined {
   if (rootFacts?.isClusterOnHold === true) return { action: 'unhold', label: 'Release the hold' };
   return rootFacts?.nextRunAtMs === undefined ? undefined : { action: 'hold', label: 'Hold scheduled runs' };

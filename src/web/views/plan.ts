@@ -144,7 +144,7 @@ function renderDifferences(baseline: Plan, plan: Plan, isApproved: boolean): Saf
     ${all.length > maxListedDifferences ? markup`<p class="soft">And ${all.length - maxListedDifferences} more.</p>` : emptyHtml}</details>`;
 }
 
-/** Renders the form that rehearses a run in which a node does not come back from its reboot. */
+/** Renders the form that simulates a run in which a node does not come back from its reboot. */
 function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { tracks }: Plan, viewer: WebUiUser): SafeHtml {
   const nodes = tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : [node]));
   if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return emptyHtml;

@@ -19,12 +19,15 @@ import type { HomePageSections } from './home-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from './plan-buttons.ts';
 
-/** The service ends before its own node reboots, and `proxroll-resume.service` has this long to start it again. */
+/**
+ * When the node that runs proxroll reboots, the proxroll service stops. The run still counts as active for this long, which gives
+ * `proxroll-resume.service` time to start the service again.
+ */
 const ownRebootGraceMs = 15 * 60_000;
 /** Estimating the end time is the slowest part of rendering, and the estimate barely changes between two events. */
 const estimateTtlMs = 10_000;
 const maxListedNames = 3;
-/** The event that announces the plan names every machine. */
+/** Log lines on the page are cut to this length, because the line that announces the plan names every machine. */
 const maxEventLength = 300;
 
 export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer: WebUiUser): HomePageSections {
@@ -56,7 +59,10 @@ function findOwnRebootStart({ steps, node }: RunState): number | undefined {
   return reboot?.status === 'in-flight' ? reboot.startedAtMs : undefined;
 }
 
-/** This server runs on the same node as the run. If either has started since the reboot was requested, the node is up again. */
+/**
+ * Returns true if the node that runs proxroll has come back from its reboot. The web server runs on that node, so the node is back if the
+ * server has started, or the run has resumed, since the reboot was requested.
+ */
 function isOwnNodeBack(state: RunState, { serverStartedAtMs }: WebUiViewData): boolean {
   return Math.max(serverStartedAtMs, state.resumedAtMs ?? 0) > (findOwnRebootStart(state) ?? Infinity);
 }

@@ -1,4 +1,7 @@
-/** Shows what became of a check for updates or an attempt to start a run. Until a run has a journal, nothing else would show it. */
+/**
+ * Shows the progress or result of a check for updates or of an attempt to start a run. No other view can show this, because the run has no
+ * journal yet.
+ */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { groupSimilarFindings } from '../../report/plan/findings.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -11,7 +14,10 @@ const serviceStartGraceMs = 5000;
 const maxNoticeAgeMs = 3_600_000;
 const maxListedFindings = 5;
 
-/** Returns the latest request, unless a run has begun since or the answer is old. */
+/**
+ * Returns the latest request to check for updates or start a run. Returns `undefined` if a run has begun since that request, or if the
+ * request was answered more than an hour ago.
+ */
 function findCurrentRequest({ request, stored, nowMs }: WebUiViewData): BackgroundRequest | undefined {
   if (request === undefined || (stored.run?.state.beganAtMs ?? -Infinity) >= request.sinceMs) return undefined;
   return nowMs - (request.answeredAtMs ?? nowMs) > maxNoticeAgeMs ? undefined : request;

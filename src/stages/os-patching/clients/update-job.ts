@@ -9,7 +9,7 @@ import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 
-/** This folder holds one subfolder, which is named after the latest run. */
+/** The folder for the files of the `update` command's background job. It has one subfolder, which is named after the latest run. */
 export const updateJobsFolder = '/var/lib/proxroll-update';
 const maxOutputBytes = 65_536;
 const maxLineLength = 500;
@@ -56,9 +56,10 @@ trap - TERM; await $reader 2; exit 0`;
 const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000' ' ' 2>/dev/null <"/proc/$pid/cmdline" | grep -qF "$1/supervise"; }`;
 
 /**
- * Starts the supervisor, unless this run's job was started before or another run's job is still running. Its arguments are the job's
- * folder, the timeout in seconds, the supervisor's script and the command. Both are passed on as files, because systemd would expand the
- * dollar signs in a command line.
+ * A shell script that starts the supervisor script in the background. It does not start the supervisor if this run's job was started before
+ * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script and the
+ * `update` command. The supervisor script and the command are written to files, because systemd would expand the dollar signs in a command
+ * line.
  */
 export const startUpdateJobScript = `${isRunningFunction}
 umask 077; job=$1 unit=proxroll-update-\${1##*/}

@@ -19,7 +19,8 @@ import { defineMachineStep } from './define-step.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
-    // The job stops the command at `deadlines.update`. The step waits longer, so that it can still read that result.
+    // The background job kills the `update` command when `deadlines.update` expires. This step waits longer, so that it can still read the
+    // job's result.
     deadlineKeys: ['update', 'rejoin'],
     attempts: 'other',
     mustStayReachable: true,
@@ -72,7 +73,11 @@ function findUnchangedCommand(step: MachineStep, { runtime }: RunContext): strin
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
 }
 
-/** @throws PauseError with a code that permits a rollback, if the command failed. */
+/**
+ * Saves the output of the finished `update` command in the run's folder, and converts the command's result to the step's result.
+ *
+ * @throws PauseError if the command failed. The error's code allows the guest to be rolled back.
+ */
 async function reportEndedJob({ node }: MachineStep, job: EndedUpdateJob, context: RunContext): Promise<StepProbeResult> {
   const logFile = buildMachineLogFileName('update', node);
   await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, logFile, job.output.map((line) => `${line}\n`).join(''));
@@ -94,7 +99,10 @@ function summarizeOutput(lines: readonly string[]): string {
   return last.length === 0 ? 'no output' : `last output: ${last.join(' / ')}`;
 }
 
-/** A resumed run probes the step again, so the warning may already be in the journal. */
+/**
+ * Records a warning about work that was left undone on a machine. A resumed run checks the step again, so nothing is recorded if the
+ * journal already has such a warning for the machine.
+ */
 async function recordRemainingWork(subject: string, what: string, next: string, context: RunContext): Promise<void> {
   if (listRemainingWorkNotes(subject, context.state()).length > 0) return;
   await context.record({ type: 'warned', subject, what, next, isRemainingWork: true });

@@ -6,18 +6,24 @@ import type { HostQueryResult } from '../../../model/cluster/node.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
 
-/** @param hosts All nodes of the cluster. */
+/**
+ * Adds the list of hosts whose OSDs cannot be stopped safely to the Ceph facts. If Ceph could not be queried and no node has the Ceph
+ * server packages, Ceph is treated as external and reported as absent.
+ *
+ * @param hosts All nodes of the cluster.
+ */
 export async function completeCephFacts(
   ceph: QueryResult<CephFacts>,
   hosts: readonly HostQueryResult[],
   local: HostShell,
 ): Promise<QueryResult<CephFacts>> {
   if (!ceph.known) {
-    // The nodes often have no administrator key for an external Ceph. Their reboots cannot harm it, so its state is not needed.
+    // The nodes often have no administrator key for an external Ceph cluster. Rebooting a node cannot harm that cluster, so its state is
+    // not needed.
     const isExternal = hosts.every((host) => host.answered && host.facts.hasCephServerPackages === false);
     return isExternal ? knownValue({ kind: 'absent', externalFailure: ceph.why }) : ceph;
   }
-  // The active manager answers `ok-to-stop`, so the command would hang without one.
+  // `ceph osd ok-to-stop` is answered by the active Ceph manager, so the command would hang if no manager is active.
   if (ceph.value.kind === 'absent' || ceph.value.managers?.active === '' || !mayNeedEveryHost(ceph.value)) return ceph;
   const indispensableHosts: string[] = [];
   for (const [host, osds] of Object.entries(ceph.value.osdsByHost)) {

@@ -43,7 +43,8 @@ export async function discoverCluster(
   const local: HostShell = { shell, host: { name: members.ownNode, own: true } };
   // If a node's own task list was unreadable last time, the slow cluster-wide list is probably needed again, so it is read in parallel.
   const needsTaskList = previous?.nodes.some(({ host }) => getReportedTasks(host) === undefined) ?? false;
-  // An Alertmanager that does not respond must not slow down every poll of a run.
+  // Alertmanager is queried only when the cluster state is read from scratch, so that an unresponsive Alertmanager cannot slow down every
+  // poll of a run.
   const alertNames = previous === undefined ? getAlertmanagerConfig(runtime.config)?.wait_for : undefined;
   const [{ quorum, configured }, view, tasks, ceph, lock, nodes, alertmanager] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),

@@ -8,7 +8,10 @@ import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { readRedundantStorages } from '../clients/redundancy/facts.ts';
 
-/** Reads the systems that were detected on the node, except those that the configuration excludes. */
+/**
+ * Reads the state of the storage systems (DRBD, multipath, GlusterFS) that were detected on the node, except those that the configuration
+ * excludes.
+ */
 export async function readStorageRedundancyFacts(
   node: HostShell,
   detected: QueryResult<readonly RedundancySystem[]>,

@@ -47,7 +47,10 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationSystemdUnit(move, context), buildOperationArgv(guest, how, to));
 }
 
-/** Returns the node whose step is moving guests right now. A step that was interrupted by a pause may also still count as in flight. */
+/**
+ * Returns the node whose guests are being migrated, stopped or moved back right now. The last such step is used, because an earlier step
+ * that a pause interrupted may also still be marked as running.
+ */
 function findNodeInTurn(context: RunContext): string | undefined {
   const inFlight = [...context.state().steps.values()].filter(
     ({ status, step }) => status === 'in-flight' && /^(drain|stop-guests|return)$/.test(step.kind),

@@ -1,6 +1,7 @@
 /**
- * Syncs stale ZFS replicas before their guests migrate. A migration syncs by itself, but the backlog would then count against the
- * migration's timeout, and a job that failed while its target rebooted would look broken until its next scheduled attempt.
+ * Syncs stale ZFS replicas before their guests migrate. A migration would also sync the replica, but the time to copy the backlog would
+ * then count against the migration's timeout. In addition, a replication job that failed while its target node rebooted would look broken
+ * until its next scheduled attempt.
  */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
@@ -68,12 +69,16 @@ export async function syncReplicasBeforeReturn(node: string, context: RunContext
   const returning = valueOrDefault(context.getClusterState().guests, []).filter(
     (guest) => vmids.has(guest.vmid) && guest.node !== node && (config.return_guests || guest.ha !== undefined),
   );
-  // The return step also starts the guests that were shut down, and they must not stay down for the sake of a sync.
+  // The step that moves guests back also starts the guests that were shut down. If there are such guests, the syncs are not awaited, so
+  // that those guests do not stay down longer.
   const hasStoppedGuests = loans.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
   await syncReplicas(listStaleReplicas(returning, node, context), hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest), context);
 }
 
-/** The cached cluster state is enough to rule out a sync, because a replica's last sync time only moves forward. */
+/**
+ * Lists the guests' replicas that need a sync. The cached cluster state is sufficient, because a replica that is recent according to the
+ * cache cannot have an older sync time in reality.
+ */
 function listStaleReplicas(guests: readonly GuestFacts[], onlyTarget: string | undefined, context: RunContext): readonly ReplicaSync[] {
   const needsSync = ({ target, lastSyncS, switchedOff }: ReplicaFacts) =>
     (onlyTarget ?? target) === target && switchedOff !== true && lastSyncS.known && isStale(lastSyncS.value, context);
@@ -86,7 +91,10 @@ function listStaleReplicas(guests: readonly GuestFacts[], onlyTarget: string | u
   );
 }
 
-/** A replica that was never synced is left alone, because its first sync copies whole disks. */
+/**
+ * Returns true if a replica's last sync is too old. A replica that was never synced does not count, because its first sync would copy whole
+ * disks.
+ */
 function isStale(lastSyncS: number, { runtime }: RunContext): boolean {
   return lastSyncS > 0 && isReplicaStale(lastSyncS, runtime.ports.clock.now(), runtime.config.limits);
 }

@@ -1,4 +1,4 @@
-/** Plans the restarts of Ceph daemons on nodes that do not reboot. Ceph's packages never restart a daemon themselves. */
+/** Plans the restarts of Ceph daemons on nodes that are not rebooted. Upgrading Ceph's packages does not restart any daemon. */
 import type { Config } from '../../../config/schema.ts';
 import { findCephRestartObstacle, orderCephRestarts } from '../../../gates/ceph-restart.ts';
 import {

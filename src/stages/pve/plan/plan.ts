@@ -106,8 +106,8 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
     ...planStepsUpToAndIncludingUpgrade(name, cluster, config, set, drained, reboots ? rebootReasons : []),
     ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
   ];
-  // The Ceph restarts are listed with their node, but they run after the last node's turn. They are sorted by id here, so that a failover
-  // does not change the plan.
+  // The plan lists the Ceph restarts under their node, although they run only after all nodes have been patched. They are sorted by id
+  // here, so that a Ceph failover does not change the plan.
   const cephSteps = [...cephRestarts.steps].sort((a, b) => compareNamesIgnoringCase(a.id, b.id));
   const steps = [...scheduleGuestShutdown(planned, name, set, cluster, config), ...cephSteps];
   const running = listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config));

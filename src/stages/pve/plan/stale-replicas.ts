@@ -7,7 +7,10 @@ import { formatGuestTitle, type ReplicaFacts } from '../../../model/guests/guest
 import { formatShortList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 
-/** The syncs are a note and not steps, because replicas grow stale and recent again by themselves, which must not void an approval. */
+/**
+ * Returns a note for the plan about the node's guests whose replicas will be synced before migration. The syncs are not plan steps, because
+ * replicas go stale and catch up all the time, and that must not invalidate an approved plan.
+ */
 export function describeStaleReplicas(node: string, cluster: ClusterState, config: Config): string | undefined {
   const needsSync = ({ lastSyncS, switchedOff }: ReplicaFacts) =>
     switchedOff !== true && lastSyncS.known && lastSyncS.value > 0 && isReplicaStale(lastSyncS.value, cluster.takenAtMs, config.limits);

@@ -109,7 +109,10 @@ function explainWhyGuestStays(
     });
 }
 
-/** Suggests only a policy under which the guest can really move, because any other would block the run. */
+/**
+ * Suggests a `guests.by_vmid` setting that lets the guest migrate. Only a policy that works for this guest is suggested, because any other
+ * policy would block the run.
+ */
 function suggestMigrationPolicy(guest: GuestFacts, cluster: ClusterState, config: Config): string {
   const [policy] = listFeasibleGuestPolicies(['migrate', 'migrate-with-disks', 'restart'], [guest], cluster, config);
   return policy === undefined ? '' : `guests.by_vmid.${guest.vmid}: ${policy}`;

@@ -84,7 +84,11 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await restartOutdatedCephDaemons(context);
 }
 
-/** @throws PauseError if a hook reports that the node or one of its guests has not recovered. */
+/**
+ * Runs the "after" hooks and ends the Alertmanager silences of a patched node and of the guests that were shut down for it.
+ *
+ * @throws PauseError if a hook reports that the node or one of its guests has not recovered.
+ */
 async function endNodeDisruptions(node: string, context: RunContext): Promise<void> {
   const [failure] = await endTurnDisruptions(node, getTurnOutcome(node, context), context);
   if (failure !== undefined) throw failure;

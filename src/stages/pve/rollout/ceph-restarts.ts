@@ -1,6 +1,6 @@
 /**
- * Restarts the Ceph daemons that still run old code after the last node's turn. Only then is it known which nodes have rebooted, and their
- * daemons need no restart.
+ * Restarts the Ceph daemons that still run outdated binaries after all nodes have been patched. Only at that point is it known which nodes
+ * have rebooted and therefore need no daemon restart.
  */
 import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
@@ -20,7 +20,11 @@ import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.
 /** A restart and the recovery after it rarely take longer than this. */
 const restartEstimateMs = 2 * 60_000;
 
-/** @throws PauseError, ProcessStoppedError or CancelRequestedError. */
+/**
+ * Restarts the outdated Ceph daemons of all patched nodes, one step at a time, and records the result for each node.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+ */
 export async function restartOutdatedCephDaemons(context: RunContext): Promise<void> {
   const { nodesDone, steps } = context.state();
   const nodes = nodesDone.flatMap(({ node, hasOutdatedCeph, restartedCephDaemons }) =>
@@ -28,8 +32,9 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
   );
   const [first, ...others] = nodes;
   if (first === undefined) return;
-  // An interrupted restart is finished first. Its daemons may no longer look outdated, but Ceph has not recovered yet. One that has
-  // not begun is planned again instead, because Ceph's health, the window and the configuration may all have changed since.
+  // A restart that was interrupted is finished first, because Ceph may not have recovered yet even if the daemons no longer look outdated.
+  // A restart that has not touched any daemon is planned again instead, because Ceph's health, the maintenance window and the configuration
+  // may have changed in the meantime.
   for (const { step, status } of [...steps.values()])
     if (step.kind === 'restart-ceph' && status === 'in-flight' && (await mayCephRestartHaveBegun(step, context)))
       await executeStep(step, context);
@@ -56,8 +61,9 @@ function planRestartsOnNodes(nodes: readonly string[], cluster: ClusterState, co
 }
 
 /**
- * Returns a cluster state in which all these nodes have answered, because a silent node would seem to have no outdated daemons. If any
- * restart is expected, Ceph must be healthy too, because a standby that is briefly away would make its active daemon seem irreplaceable.
+ * Waits until all the given nodes respond, and returns the cluster state from which the restarts are planned. An unreachable node would
+ * appear to have no outdated daemons. If any restart is expected, this function also waits for Ceph to be healthy, because an active daemon
+ * would appear to have no replacement while its standby is briefly down.
  */
 async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], context: RunContext): Promise<ClusterState> {
   const [first] = nodes;
@@ -73,13 +79,17 @@ async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], con
   }
 }
 
-/** @returns Why the step was skipped, if its node has been put on hold or excluded since its turn. */
+/**
+ * Runs one Ceph restart step, unless its node has been put on hold or excluded since the node was patched.
+ *
+ * @returns The reason for skipping the step, or `undefined` if the step was run.
+ */
 async function restartUnlessSkipped(step: RestartCephStep, context: RunContext): Promise<string | undefined> {
   const { config } = context.runtime;
   const subject = `the restart of ${formatCephDaemons(step.daemons)}`;
   await pauseBetweenMachinesIfRequested(subject, context);
   const node = getNodeOrThrow(await waitForHealthyCeph(step.node, context), step.node);
-  // If the node does not answer, the step waits for it.
+  // An unreachable node is not skipped, because the restart step waits for the node to respond.
   const skipReason = node.host.answered ? findNodeSkipReason(node, config, context.state().only) : undefined;
   if (skipReason !== undefined) return `the node is ${skipReason.why}`;
   assertEnoughTimeToPatchMachine(subject, [{ what: 'restart and recovery', ms: restartEstimateMs }], context);

@@ -51,7 +51,8 @@ export async function drainAgainBeforeUpgrade(
 export async function drainAgainBeforeReboot(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
   const reboot = findStepOfKind(after, 'reboot');
   if (reboot === undefined || isStepDone(reboot, context)) return;
-  // The wait for the facts can take long and end in a pause, and OSDs that an interrupted process stopped must not stay down meanwhile.
+  // The OSDs that an interrupted proxroll process had stopped are started first, because waiting for the node's state can take long and may
+  // pause the run.
   await tryStartingOsdsUnlessRebooting(node, context);
   const cluster = await waitForNodeFacts(node, context);
   if (hasBootedSinceStepStart(reboot, cluster, context)) return;

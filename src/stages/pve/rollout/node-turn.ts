@@ -121,7 +121,10 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
   return true;
 }
 
-/** Either wait can take hours, so the checks are repeated until Alertmanager has no objection right after them. */
+/**
+ * Waits until the node's safety checks pass and no blocking alert fires in Alertmanager. Either wait can take hours, so the checks are
+ * repeated whenever the run had to wait for an alert.
+ */
 async function waitForChecksAndAlerts(node: string, context: RunContext): Promise<ClusterState> {
   const { config, ports } = context.runtime;
   for (let beganMs: number | undefined; ;) {

@@ -16,7 +16,7 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
   const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
-  // OSDs never stay stopped during a pause, unless their node is unreachable.
+  // Stopped OSDs are always started again before the run pauses, unless their node is unreachable.
   const stoppedOsds = code === 'reboot.deadline' || code === 'host.silent' ? [] : state.loans.filter(({ kind }) => kind === 'osds-stopped');
   return planRevertSteps([...stoppedOsds, ...(code === 'asked' && isTurnInProgress(state) ? loans.filter(waits) : loans)]).map((step) =>
     step.kind === 'return' ? { ...step, vmids } : step,

@@ -14,10 +14,10 @@ const pollMs = 10_000;
 const unreachableTimeoutMs = 10 * 60_000;
 
 /**
- * Waits until Alertmanager confirms that none of the alerts fires, for at most `deadlines.drain`.
+ * Waits until Alertmanager confirms that no alert listed in `alertmanager.wait_for` is firing, for at most `deadlines.drain`.
  *
  * @param beganMs - When the run began to wait for this node, by the monotonic clock.
- * @returns True if the run had to wait, so that other checks are out of date.
+ * @returns True if the run had to wait, in which case the results of earlier checks are out of date.
  * @throws PauseError or CancelRequestedError.
  */
 export async function waitForAlertsToClear(node: string, beganMs: number, context: RunContext): Promise<boolean> {

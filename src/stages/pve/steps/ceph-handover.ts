@@ -1,6 +1,7 @@
 /**
- * Hands a node's Ceph work over to the other nodes right before its reboot. In a plain reboot, systemd stops the monitor and the OSDs at
- * the same moment, so the OSDs' notice is lost during the monitor election, and writes stall for 11 to 17 s (measured).
+ * Stops a node's OSDs and fails over its active Ceph daemons right before the node reboots. In a plain reboot, systemd stops the monitor
+ * and the OSDs at the same moment. The OSDs' shutdown message is then lost during the monitor election, and writes stall for 11 to 17 s
+ * (measured).
  */
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
@@ -33,10 +34,10 @@ const pollIntervalMs = 1000;
 
 /**
  * Fails over the node's active metadata server, stops its OSDs, and fails over its active manager. The manager is last, because Ceph needs
- * it to answer `ok-to-stop` for OSDs. Failovers need no undoing.
+ * it to answer `ok-to-stop` for OSDs. The failovers do not have to be reverted later.
  *
- * @returns Whether the node runs any Ceph daemon. If so, time has passed since the caller's last checks.
- * @throws PauseError or ProcessStoppedError. The OSDs may be stopped then.
+ * @returns Whether the node runs any Ceph daemon. If it does, the caller's earlier checks may be out of date.
+ * @throws PauseError or ProcessStoppedError. The OSDs may already be stopped when the error is thrown.
  */
 export async function handOverCephDaemons(step: RebootStep, cluster: ClusterState, bootId: string, context: RunContext): Promise<boolean> {
   const ceph = findPresentCeph(cluster);
@@ -50,7 +51,10 @@ export async function handOverCephDaemons(step: RebootStep, cluster: ClusterStat
   return running.some(({ host }) => host === step.node);
 }
 
-/** The handover can take minutes, during which another monitor may have failed. A short election is waited out. */
+/**
+ * Pauses the run if Ceph would lose quorum without the node's monitors. Stopping and failing over the other daemons can take minutes,
+ * during which another monitor may have failed. The check is retried briefly, so that a monitor election does not pause the run.
+ */
 async function assertMonitorsSafeToStop(step: RebootStep, monitors: readonly CephDaemon[], context: RunContext): Promise<void> {
   const query = daemonOkToStopQuery(
     'mon',
@@ -71,7 +75,7 @@ async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context
   const hasSuccessor = before.standbys.length > 0 || served?.servers.some(({ state }) => state === 'standby-replay') === true;
   if (isServingCephFs(before, mds.id) && hasSuccessor)
     await warnIfItFails(step.node, `fail over ${formatCephDaemon(mds)}`, () => failOverCephDaemon(shell, 'mds', mds.id), context);
-  // An earlier attempt may have begun a takeover, so the file systems are checked even if this server no longer serves one.
+  // An earlier attempt may have begun a failover, so the CephFS file systems are checked even if this metadata server is no longer active.
   const problem = await pollUntilNoProblem(step, mdsTakeoverTimeoutMs, context, async () => {
     const cephFs = await tryQuery(shell, cephFsQuery);
     if (!cephFs.known) return cephFs.why;
@@ -107,7 +111,10 @@ async function stopOsds(
   if (problem !== undefined) await warnAboutStall(node, problem, context);
 }
 
-/** Clients do not depend on the manager, so the takeover is not awaited. It only saves the 30 s that Ceph needs to notice a dead one. */
+/**
+ * Fails over the Ceph manager if it is active. This only saves the 30 s that Ceph needs to notice a dead manager. Clients do not depend on
+ * the manager, so the function does not wait for the standby to take over.
+ */
 async function handOverManager(manager: CephDaemon, context: RunContext): Promise<void> {
   const shell = getLocalShell(context);
   const failOverIfActive = async () => {
@@ -117,7 +124,8 @@ async function handOverManager(manager: CephDaemon, context: RunContext): Promis
 }
 
 /**
- * A failed handover does not stop the run, because the reboot is as safe without it.
+ * Runs a failover or a similar preparation for the reboot. A failure only causes a warning, because the reboot is equally safe without the
+ * preparation.
  *
  * @returns Whether the action succeeded.
  */
@@ -136,7 +144,11 @@ async function warnAboutStall(node: string, problem: string, context: RunContext
   await context.record({ type: 'warned', subject: node, what: `${problem}; Ceph may stall briefly during the reboot`, next: '' });
 }
 
-/** @returns The problem that remains at the timeout, if there is one. */
+/**
+ * Calls `findProblem` repeatedly until it reports no problem or the timeout expires.
+ *
+ * @returns The problem that remains at the timeout, or `undefined` if there is none.
+ */
 async function pollUntilNoProblem(
   step: RebootStep,
   timeoutMs: number,

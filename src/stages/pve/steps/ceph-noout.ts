@@ -12,7 +12,10 @@ import { osdMapQuery, osdTreeQuery, setCephNoout, type CephOsdMap } from '../cli
 
 type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
 
-/** `unflaggedOsds` is present only if the flag is set by OSD id, because no CRUSH bucket with the node's name holds all its OSDs. */
+/**
+ * The state before `noout` is set. `unflaggedOsds` is present only if the flag has to be set on individual OSDs, which is the case when no
+ * CRUSH bucket with the node's name contains all of the node's OSDs.
+ */
 type BeforeNoout = { osds: readonly string[]; wasSet: boolean; unflaggedOsds?: readonly string[] };
 
 export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {

@@ -1,4 +1,4 @@
-/** Collects the facts with which the recovery gate judges Ceph after a reboot or a daemon restart. */
+/** Checks whether Ceph has recovered after a node reboot or a daemon restart. */
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
@@ -10,14 +10,17 @@ import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from '.
 
 export interface CephRecoveryStatus {
   readonly problems: readonly string[];
-  /** True if the only problem is a recovery that ends by itself. */
+  /** True if the only problem is that Ceph is still recovering data, which finishes without intervention. */
   readonly heals: boolean;
   /** The daemons that have not rejoined, if they are the only problem and Ceph works without them. */
   readonly expendable?: readonly string[];
   readonly hasDownOsds?: boolean;
 }
 
-/** Checks that the daemons serve again. While placement groups are awaited, only the status is read, which is one command instead of five. */
+/**
+ * Checks that the given Ceph daemons are back in service. While the check is waiting for placement groups to recover, it runs only `ceph
+ * status` instead of all five Ceph commands.
+ */
 export async function checkCephRecovery(
   daemons: readonly CephDaemon[],
   awaitsPlacementGroups: boolean,
@@ -36,7 +39,10 @@ export async function checkCephRecovery(
   return { problems: listCephDaemonProblems(daemons, facts.value), heals: false, expendable, hasDownOsds };
 }
 
-/** Builds the probe result of a step that waits for Ceph. A recovery that ends by itself extends the step's timeout. */
+/**
+ * Converts Ceph's recovery status to the result of a step that waits for Ceph. The step's timeout is extended while Ceph is recovering
+ * without needing intervention.
+ */
 export async function buildCephWaitResult(
   step: Step,
   { problems, heals }: CephRecoveryStatus,

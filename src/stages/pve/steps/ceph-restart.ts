@@ -93,7 +93,10 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
   }),
 };
 
-/** Returns whether an interrupted step may have touched a daemon. It has not if all that it found outdated still run their old process. */
+/**
+ * Returns whether an interrupted restart step may already have restarted a daemon. The answer is false only if every daemon that the step
+ * had found outdated is still running its old process.
+ */
 export async function mayCephRestartHaveBegun(step: RestartCephStep, context: RunContext): Promise<boolean> {
   const state = context.state().steps.get(step.id);
   const outdated = state?.status === 'in-flight' ? state.remembered['outdated'] : undefined;
@@ -111,7 +114,10 @@ interface InspectedUnit extends CephUnitState {
   readonly isOutdated: boolean;
 }
 
-/** The processes are read first, so that an old process that ends between the two queries cannot be mistaken for a new one. */
+/**
+ * Reads the state of the daemons' systemd units, and whether each runs an outdated binary. The process list is read before the units, so
+ * that an old process that exits between the two queries is not mistaken for a new process.
+ */
 async function readUnits({ node, daemons }: RestartCephStep, context: RunContext): Promise<readonly InspectedUnit[]> {
   const { replaced, units } = await runQueries(getHostShell(context, node), {
     replaced: replacedExecutableProcessesQuery,
@@ -121,7 +127,10 @@ async function readUnits({ node, daemons }: RestartCephStep, context: RunContext
   return unwrapQueryResultOrThrow(units).map((unit) => ({ ...unit, isOutdated: outdatedPids.has(unit.pid) }));
 }
 
-/** A unit that is already stopping is left alone, because an earlier attempt has queued its restart. */
+/**
+ * Lists the daemons that are active and run an outdated binary. A daemon that is already stopping is omitted, because an earlier attempt
+ * has queued its restart.
+ */
 function listDaemonsToRestart(units: readonly InspectedUnit[]): readonly CephDaemon[] {
   return units.flatMap(({ daemon, state, isOutdated }) => (isOutdated && state === 'active' ? [daemon] : []));
 }
@@ -130,14 +139,14 @@ function isStopped({ state }: CephUnitState): boolean {
   return state === 'failed' || state === 'inactive';
 }
 
-/** Returns the probe result for the first unit that does not run a new process yet. */
+/** Describes the first Ceph daemon that is not running a new process yet. Returns `undefined` if all daemons have restarted. */
 function findPendingUnit(node: string, units: readonly InspectedUnit[]): StepProbeResult | undefined {
   const unit = units.find(isStopped) ?? units.find(({ state, isOutdated }) => isOutdated || state !== 'active');
   if (unit === undefined) return undefined;
   const name = formatCephDaemon(unit.daemon);
   const next = `on ${node}, check: journalctl -u ${getCephUnitName(unit.daemon)}`;
   if (isStopped(unit)) return { yes: false, seen: `${name} is not running`, next, again: true, afterMs: confirmationDelayMs };
-  // A unit that is still active with its old process has not received the request.
+  // If the unit is still active with its old process, systemd has not received the restart request.
   if (unit.state === 'active')
     return { yes: false, seen: `${name} still runs its old process`, next, again: true, afterMs: confirmationDelayMs };
   return { yes: false, seen: `${name} is ${unit.state}`, next };

@@ -53,15 +53,18 @@ export function findStoppedOsds(node: string, context: RunContext): StoppedOsds 
   return context.state().loans.find((change): change is StoppedOsds => change.kind === 'osds-stopped' && change.node === node);
 }
 
-/** Plans the step that lets a resumed run begin its reboot checks with a healthy Ceph, unless the reboot has already been requested. */
+/**
+ * Plans a step that starts the node's stopped OSDs when a run resumes, so that Ceph is healthy before the reboot is tried again. No step is
+ * planned if the reboot is already under way.
+ */
 export async function planOsdStartOnResume(node: string, context: RunContext): Promise<readonly StartOsdsStep[]> {
-  // If a pause has already started the OSDs, Ceph may still be recovering.
+  // The OSDs may already have been started when the run paused. The step is still needed then, because Ceph may not have recovered yet.
   const wereStarted = [...context.state().steps.values()].some(({ step }) => step.kind === 'start-osds' && step.node === node);
   if (findStoppedOsds(node, context) === undefined && !wereStarted) return [];
   try {
     if (await isRebootUnderWay(node, context)) return [];
   } catch (error) {
-    // The node may be going down. If it is not, the reboot step starts the OSDs.
+    // The node does not respond, so it may be shutting down. If it is not, the reboot step starts the OSDs later.
     if (isTransientError(error)) return [];
     throw error;
   }
@@ -69,7 +72,10 @@ export async function planOsdStartOnResume(node: string, context: RunContext): P
   return [{ id: buildNodeStepId(node, 'start-osds'), kind: 'start-osds', node, why, awaitsRecovery: true }];
 }
 
-/** Starts the OSDs without waiting for them. The temporary change stays in the journal, so that a failure here is retried later. */
+/**
+ * Starts the OSDs that were stopped for a reboot, without waiting for them. The journal still lists the OSDs as stopped, so a failed start
+ * is retried later.
+ */
 export async function tryStartingStoppedOsds(node: string, context: RunContext): Promise<void> {
   const change = findStoppedOsds(node, context);
   try {
@@ -80,7 +86,10 @@ export async function tryStartingStoppedOsds(node: string, context: RunContext):
   }
 }
 
-/** Starts the OSDs if their node responds and is not rebooting. Unlike the step that does so, this does not need to query Ceph. */
+/**
+ * Starts the OSDs that were stopped for a reboot, if their node responds and is not rebooting. Unlike the `start-osds` step, this function
+ * does not query Ceph.
+ */
 export async function tryStartingOsdsUnlessRebooting(node: string, context: RunContext): Promise<void> {
   const change = findStoppedOsds(node, context);
   try {
@@ -92,7 +101,10 @@ export async function tryStartingOsdsUnlessRebooting(node: string, context: RunC
   await tryStartingStoppedOsds(node, context);
 }
 
-/** OSDs start with their node, and the rejoin step waits for them. */
+/**
+ * Records in the journal that the OSDs no longer have to be started. They start automatically when the node boots, and the rejoin step
+ * waits for them.
+ */
 export async function forgetStoppedOsdsAfterBoot(node: string, context: RunContext): Promise<void> {
   const change = findStoppedOsds(node, context);
   if (change !== undefined) await context.record({ type: 'loan.returned', loan: change, detail: 'they start with the node' });

@@ -79,7 +79,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     // An earlier process may already have requested the reboot, and systemd refuses a second request during a shutdown.
     if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
     if (findStoppedOsds(node, context) !== undefined) {
-      // An earlier attempt stopped the OSDs. The checks below pass only once they are back, which the cached state cannot show.
+      // An earlier attempt at this reboot stopped the OSDs. The checks below pass only once the OSDs are running again, so the OSDs are
+      // started and the cached cluster state is refreshed.
       await tryStartingStoppedOsds(node, context);
       await context.refreshClusterState();
     }

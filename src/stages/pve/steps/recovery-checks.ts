@@ -30,8 +30,8 @@ export interface NodeHealthReadings {
  * Lists the problems that are visible on the node itself.
  *
  * @param isStandalone A node without a cluster has no quorum to check.
- * @param hasStoppedGuests Whether the run only starts some guests after this check. Time synchronisation is then not required, because one
- * of them may be the router to the time servers.
+ * @param hasStoppedGuests True if some guests are started only after this check. Time synchronisation is then not required, because one of
+ * those guests may be the router to the time servers.
  */
 export function listNodeRecoveryProblems(
   node: string,
@@ -68,7 +68,8 @@ export function listNodeRecoveryProblems(
     ...(isStandalone
       ? []
       : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [{ what: `${node} reports that it has no quorum` }]))),
-    // A lost link can be accepted, because it is a redundant one whenever the node is a quorate member again.
+    // A lost corosync link may be overridden with `--accept`. If the node has rejoined the cluster with quorum, another link must be
+    // working.
     ...(isStandalone
       ? []
       : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => ({
@@ -79,8 +80,8 @@ export function listNodeRecoveryProblems(
 }
 
 /**
- * A pool with full redundancy is not waited for, even if ZFS reports a notice about it. A degraded pool can be accepted here, unlike before
- * a reboot, because the run does not reboot this node again.
+ * Lists the problems of the node's ZFS pools. A pool with full redundancy is not a problem, even if ZFS reports a notice about it. A
+ * degraded pool may be overridden with `--accept` here, unlike before a reboot, because the run does not reboot this node again.
  */
 function listPoolProblems(node: string, zfs: ZfsHealth): readonly RecoveryProblem[] {
   if (zfs.kind !== 'unhealthy') return [];
@@ -155,8 +156,9 @@ export interface ClusterHealthReadings {
 /**
  * Lists the problems that are visible in the cluster's view of the node.
  *
- * @param pendingVmids The guests that the run starts next. Neither they nor the storages that they may serve count as missing.
- * @param excludedNodes These nodes may be offline. The checks before the next node decide whether the votes allow that.
+ * @param pendingVmids The guests that the run starts next. These guests, and any storages that they may provide, do not count as missing.
+ * @param excludedNodes The nodes that may be offline. The checks before the next node decide whether the cluster has enough quorum votes
+ * without them.
  */
 export function listClusterRecoveryProblems(
   node: string,
@@ -208,7 +210,7 @@ function listResourceProblems(
   ];
 }
 
-/** Lists the storages that the node had before, and that are now missing through no fault of its own. */
+/** Lists the storages that were available on the node before, and that are now unavailable for a reason unrelated to its reboot. */
 export function listUnrelatedStorageOutages({ storages: before }: NodeHealthBaseline, { storages }: ClusterResources): readonly string[] {
   return before.filter((storage) => isStorageOutageUnrelatedToReboot(storage, storages));
 }
@@ -255,7 +257,7 @@ function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => re
   return reading.known ? listProblems(reading.value) : [{ what: reading.why }];
 }
 
-/** Nothing can be reported as missing if the earlier list is unknown. */
+/** Reports a problem for each name that is in `before` but not in `now`. Nothing is reported if `before` is unknown. */
 function listMissingNames(
   before: readonly string[] | undefined,
   now: QueryResult<readonly string[]>,

@@ -201,7 +201,10 @@ function hasRebootStep(node: string, context: RunContext): boolean {
   return context.state().steps.has(buildNodeStepId(node, 'reboot'));
 }
 
-/** A node may be updated despite a degraded pool if it does not reboot, so the run must not wait for that pool afterwards. */
+/**
+ * Removes the pools that only lack redundancy from a ZFS health report. A node with a degraded pool may be upgraded if it does not reboot,
+ * so the run must not wait for that pool afterwards.
+ */
 function withoutDegradedPools(zfs: ZfsHealth): ZfsHealth {
   if (zfs.kind !== 'unhealthy' || zfs.pools?.some(lacksOnlyRedundancy) !== true) return zfs;
   const pools = zfs.pools.filter((pool) => !lacksOnlyRedundancy(pool));
@@ -321,11 +324,15 @@ async function checkHaRecovery(
   return { problems: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
 }
 
-/** Placement groups count only if the run has rebooted a node with OSDs, because an upgrade alone does not disturb them. */
+/**
+ * Checks that a patched node's Ceph daemons are back in service. Placement groups are checked only if the node has OSDs and was rebooted,
+ * because a package upgrade alone does not affect them.
+ */
 async function checkCephAfterTurn({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<CephRecoveryStatus> {
   const { ceph } = context.getClusterState();
   let daemons = before.cephDaemons;
-  // Journals of older releases do not list the daemons, so those that Ceph knows on the node are expected.
+  // Journals written by older proxroll releases do not list the node's daemons. In that case, the daemons that Ceph lists for the node are
+  // expected.
   if (daemons === undefined) {
     const facts = ceph.known ? ceph : await readCephFacts(getLocalShell(context));
     if (!facts.known) return { problems: [facts.why], heals: false };

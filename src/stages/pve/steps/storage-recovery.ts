@@ -9,7 +9,10 @@ import type { QueryResult } from '../../../model/query-result.ts';
 import { readRedundantStorages, redundancySystemsQuery } from '../clients/redundancy/facts.ts';
 import type { RecoveryProblem } from '../../../gates/acceptance.ts';
 
-/** A baseline that was stored by 0.3.0 or earlier has no pool names, so no pool can be reported as missing. */
+/**
+ * Reports the ZFS pools that the node had before it was patched and that are now missing. proxroll 0.3.0 and earlier did not record the
+ * pool names, so nothing is reported for a node that such a release inspected.
+ */
 export function listMissingZfsPools(
   node: string,
   { zfsPools: before = [] }: NodeHealthBaseline,
@@ -27,13 +30,14 @@ export function listMissingZfsPools(
 export interface RedundancyRecovery {
   /** The list has at most one entry, which covers all volumes. */
   readonly problems: readonly RecoveryProblem[];
-  /** The system that is syncing. It is set only if the sync will resolve all problems. */
+  /** The storage system that is resyncing. The field is set only if the resync will resolve all problems. */
   readonly healingSystem?: RedundancySystem;
   readonly next?: string;
 }
 
 /**
- * Compares the node's DRBD, multipath and GlusterFS volumes with its baseline. No command is sent to a node that had none.
+ * Compares the node's DRBD, multipath and GlusterFS volumes with their state before the node was patched. No command is sent to a node that
+ * had no such volumes.
  *
  * @throws ShellError if the node does not respond.
  */

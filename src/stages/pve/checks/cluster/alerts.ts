@@ -7,6 +7,7 @@ export const checkAlertmanager: PreflightCheck = ({ cluster, config, scope, chec
   const settings = getAlertmanagerConfig(config);
   if (settings === undefined || cluster.alertmanager === undefined || scope.when !== 'start') return [];
   if (checkedNodes.length > 0) return judgeAlertmanager(settings, cluster.alertmanager) ?? [];
-  // Alerts only hold back nodes, but a run without nodes still creates silences.
+  // Firing alerts only delay the patching of nodes. A run that patches no node still creates silences, so only the connection to
+  // Alertmanager is checked.
   return cluster.alertmanager.known ? [] : (judgeAlertmanager({ wait_for: [] }, cluster.alertmanager) ?? []);
 };

@@ -1,4 +1,6 @@
-/** Describes the planned work to the Ceph gate, which decides whether Ceph allows it. */
+/**
+ * The preflight check for Ceph. It predicts which nodes reboot and which daemons restart, and lets `judgeCeph` decide whether that is safe.
+ */
 import { judgeCeph, type PlannedNodeWork } from '../../../../gates/ceph-health.ts';
 import type { CephWork } from '../../../../gates/ceph-redundancy.ts';
 import { listOutdatedCephDaemons, type CephDaemonType, type PresentCephFacts } from '../../../../model/cluster/ceph.ts';
@@ -22,7 +24,7 @@ export const checkCeph: PreflightCheck = (context) => {
     acceptedCodes: config.harmless_ceph_checks,
     ownNoout: (scope.loans ?? []).flatMap((change) => (change.kind === 'noout' ? listNooutTargets(change) : [])),
     cephFsGuests: listCephFsGuests(cluster),
-    // The task check blocks the run if the tasks are unknown.
+    // An unreadable task list can be treated as empty here, because the separate check of running tasks blocks the run in that case.
     tasks: tasks.known ? tasks.value : [],
     moment: isLastCheck ? 'last-check' : scope.when,
   });
@@ -60,7 +62,8 @@ function predictInterruptions(
   if (isAboutToReboot || !host.answered || !host.facts.pending.known) return { reboots: true, restarted: [] };
   const planned = buildNodePlan(name, cluster, config);
   if (planned.kind === 'left') return { reboots: false, restarted: [] };
-  // Daemons restart after the last node's turn and are checked again then, so they need not delay this node's upgrade.
+  // Ceph daemons are restarted only after all nodes have been patched, and Ceph is checked again at that point. The restarts therefore
+  // count only in the check at the start of the run, and do not delay this node's upgrade.
   const steps = scope.when === 'start' ? planned.track.steps : [];
   return {
     reboots: planned.track.rebootReasons.length > 0,

@@ -68,7 +68,10 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
     }));
 }
 
-/** A mistyped name would let the intended node or guest be disrupted without its hook. */
+/**
+ * Reports node names and VMIDs in the hook configuration that do not exist in the cluster. With such a typo, the intended node or guest
+ * would be patched or shut down without its hook.
+ */
 function checkHookSelections({ nodes, guests }: ClusterState, config: Config): readonly FindingWithoutCheckName[] {
   const names = nodes.map(({ name }) => name);
   return listHookReferences(config).flatMap(({ path, to }) => {

@@ -87,7 +87,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is down`;
   const severity = getSeverityOfDrainProblem(node, context);
-  // If the other node of a pair is off, the rebooted node would wait for it and never regain quorum.
+  // In a two-node cluster whose other node is switched off, the rebooted node would wait for its peer and never regain quorum.
   if (!verdict.pair || cluster.nodes.some(({ online }) => !online))
     return { severity, subject: node, what, seen, next: `bring all nodes and any quorum device back online before ${node} reboots` };
   const consequence = 'without quorum, /etc/pve is read-only and no guest can be started or changed';

@@ -21,7 +21,10 @@ export function planCheckedMoves({
     : planNodeEvacuation(scope.node, cluster, config);
 }
 
-/** Each candidate is tested by planning the migrations again, so call this only once planning has failed. */
+/**
+ * Suggests memory settings with which the guests would fit on the other nodes. Each setting is tested by planning all migrations again, so
+ * call this function only after the normal planning has failed.
+ */
 export function suggestMemorySettings({ cluster, config, scope }: PreflightContext): readonly SuggestedFix[] {
   const fits = (otherCluster: ClusterState, otherConfig: Config) =>
     (planCheckedMoves({ cluster: otherCluster, config: otherConfig, scope })?.kind ?? 'planned') === 'planned';

@@ -1,4 +1,4 @@
-/** Checks that DRBD, multipath and GlusterFS can spare a node. */
+/** Checks that DRBD, multipath and GlusterFS volumes stay available while a node is down. */
 import {
   assessVolumeRebootRisk,
   describeUnhealthyMembers,
@@ -14,7 +14,7 @@ import {
 } from '../../../../model/cluster/storage-redundancy.ts';
 import { buildReadFailureFinding, type FindingWithoutCheckName, type PreflightCheck } from '../check-context.ts';
 
-/** A problem blocks the run only if the node will be drained or rebooted. */
+/** Reports redundancy problems in DRBD, multipath and GlusterFS. A problem blocks the run only if the node will be drained or rebooted. */
 export const checkStorageRedundancy: PreflightCheck = ({ hosts, willEvacuate }) =>
   hosts.flatMap(({ node, facts: { redundancy } }): readonly FindingWithoutCheckName[] => {
     if (redundancy === undefined) return [];
@@ -26,7 +26,10 @@ export const checkStorageRedundancy: PreflightCheck = ({ hosts, willEvacuate }) 
 
 type ReportedRisk = Exclude<VolumeRebootRisk, 'none'>;
 
-/** Volumes with the same risk share one finding, because a failed peer affects all of them and LINSTOR has a resource for each disk. */
+/**
+ * Checks the volumes of one storage system on a node. Volumes with the same risk are reported together, because one failed peer affects all
+ * of them and LINSTOR creates a separate resource for each disk.
+ */
 function checkStorageSystem(node: string, { system, volumes }: RedundantStorageFacts): readonly FindingWithoutCheckName[] {
   if (!volumes.known) {
     const what = `cannot read the state of ${redundancySystemTitles[system]} on ${node}`;

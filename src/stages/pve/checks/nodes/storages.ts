@@ -36,7 +36,10 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
     });
 };
 
-/** The outage of a storage cannot be accepted while a guest on the node may be writing to it, because stopping that guest loses data. */
+/**
+ * Returns true if a running guest on the node may have a volume on this storage. The storage's outage cannot be overridden with `--accept`
+ * in that case, because stopping a guest that cannot write to its disk loses data.
+ */
 function mayBeInUse({ node, storage }: StorageFacts, cluster: ClusterState): boolean {
   if (!cluster.guests.known) return true;
   return listActiveGuests(cluster, node).some(

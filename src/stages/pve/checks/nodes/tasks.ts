@@ -20,7 +20,7 @@ export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope
   if (!cluster.tasks.known) return buildReadFailureFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
   return cluster.tasks.value.flatMap((task) => {
     const isBlocking = checkedNodes.some((node) => node.name === task.node);
-    // A restart of Ceph daemons on another node is not harmless, and the Ceph check reports it.
+    // A task that restarts Ceph daemons on another node is skipped here, because the Ceph check reports it as a risk.
     if (!isBlocking && isCephRestartTask(task)) return [];
     const possibleTarget =
       !isBlocking && scope.when === 'before-node' && scope.reboots === true && migrationTaskTypes.includes(task.type)

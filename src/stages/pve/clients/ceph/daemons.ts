@@ -1,4 +1,4 @@
-/** Asks Ceph where its daemons run, and which managers and metadata servers are active, and makes those fail over. */
+/** Queries where the Ceph daemons run and which managers and metadata servers are active, and triggers failovers to their standbys. */
 import { z } from 'zod';
 import { assertNotCliOption, runCommandOrThrow, type HostShell } from '../../../../clients/core/command.ts';
 import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../../../clients/core/lenient-json.ts';
@@ -6,7 +6,7 @@ import type { Query } from '../../../../clients/core/query.ts';
 import { cephDaemonTypes, type CephDaemon, type CephFsFacts } from '../../../../model/cluster/ceph.ts';
 import { cephChangeCommand, cephJsonCommand } from './command.ts';
 
-/** A daemon's id becomes a command-line argument and a part of a unit name. */
+/** Daemon ids are validated strictly, because they are used as command-line arguments and in systemd unit names. */
 const daemonIdSchema = lenientStringSchema.refine((id) => /^\w[\w.-]{0,200}$/.test(id));
 const idsByHostSchema = optionalJsonField(z.record(z.string(), z.array(daemonIdSchema)));
 const nodeListSchema = z.object({
@@ -49,7 +49,10 @@ export const cephFsQuery: Query<CephFsFacts> = jsonQuery(cephJsonCommand('fs', '
   })),
 }));
 
-/** Makes a standby take over. The daemon becomes a standby itself, but keeps its process and its code. */
+/**
+ * Makes a standby take over from an active Ceph manager or metadata server. The active daemon becomes a standby, but its process keeps
+ * running the same binary.
+ */
 export async function failOverCephDaemon(hostShell: HostShell, type: 'mgr' | 'mds', id: string): Promise<void> {
   await runCommandOrThrow(hostShell, cephChangeCommand(type, 'fail', assertNotCliOption(id)));
 }

@@ -1,4 +1,4 @@
-/** Combines Ceph's answers into one set of facts. Run these functions on the local node. */
+/** Combines the output of several `ceph` commands into one description of the Ceph cluster. Run these functions on the local node. */
 import type { HostShell } from '../../../../clients/core/command.ts';
 import { runQuery, runQueries, tryQuery, errorToUnknownQueryResult } from '../../../../clients/core/query.ts';
 import { cephConfiguredQuery } from '../../../../clients/proxmox/ceph-config.ts';
@@ -54,7 +54,7 @@ export async function readCephStatus(hostShell: HostShell): Promise<QueryResult<
   return unknownValue(`only ${inQuorum.length} of ${configured} Ceph monitors are in quorum, so Ceph's status may be outdated`);
 }
 
-/** The monitors can keep the host name of an OSD that no longer exists. */
+/** Drops the OSDs that are not in the OSD map, because the Ceph monitors can still list a host name for an OSD that has been removed. */
 function withoutRemovedOsds(daemons: readonly CephDaemon[], { osdStates }: CephOsdMap): readonly CephDaemon[] {
   const existing = new Set(osdStates.map(({ id }) => String(id)));
   return daemons.filter(({ type, id }) => type !== 'osd' || existing.has(id));

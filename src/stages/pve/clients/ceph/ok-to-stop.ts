@@ -1,4 +1,7 @@
-/** Asks Ceph whether daemons can stop without an outage. Ceph also agrees for a daemon that does not exist. */
+/**
+ * Runs Ceph's `ok-to-stop` commands, which say whether daemons can stop without an outage. Note that Ceph also answers yes for a daemon
+ * that does not exist.
+ */
 import { z } from 'zod';
 import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { lenientBooleanSchema, lenientNumberSchema, optionalJsonField, parseJsonOutput } from '../../../../clients/core/lenient-json.ts';

@@ -33,7 +33,7 @@ const statusSchema = z.object({
   }),
 });
 
-/** Ceph may omit keys whose value is zero. */
+/** Reads `ceph -s`. Ceph may omit JSON keys whose value is zero. */
 export const cephStatusQuery: Query<CephStatus> = jsonQuery(
   cephJsonCommand('-s'),
   statusSchema,
@@ -63,7 +63,10 @@ export const cephStatusQuery: Query<CephStatus> = jsonQuery(
   },
 );
 
-/** Without CephFS, the summary has only the map's version, an empty list of ranks and zero standbys. */
+/**
+ * Returns true if the `fsmap` section of `ceph status` shows a file system or a metadata server. Without CephFS, that section has only the
+ * map's version, an empty list of ranks and zero standbys.
+ */
 function hasFileSystemOrMds({ by_rank: ranks, 'up:standby': standbys, ...rest }: Readonly<Record<string, unknown>>): boolean {
   const hasOtherKeys = Object.keys(rest).some((key) => key !== 'epoch' && key !== 'btime');
   return hasOtherKeys || (Array.isArray(ranks) && ranks.length > 0) || Number(standbys ?? 0) > 0;
@@ -88,7 +91,10 @@ function isRecoveringPgState(state: string): boolean {
   return parts.some((part) => recoveryStates.test(part)) && parts.every((part) => recoveryStates.test(part) || harmless.test(part));
 }
 
-/** A placement group that the balancer or the autoscaler moves keeps all its copies on the old OSDs until the new ones are complete. */
+/**
+ * Returns true if a placement group is only being moved, for example by the balancer or the autoscaler. Such a group keeps all its copies
+ * on the old OSDs until the new copies are complete.
+ */
 function isRebalancingPgState(state: string): boolean {
   return /^active\+remapped\+(backfilling|backfill_wait)$/.test(state);
 }

@@ -13,7 +13,7 @@ export interface CephUnitState {
   readonly daemon: CephDaemon;
   /** systemd's `ActiveState`, such as `active`, `deactivating` or `failed`, or `queued` if a pending job is about to change it. */
   readonly state: string;
-  /** The id is 0 if the unit has no process. */
+  /** The id of the unit's process, or 0 if the unit has no process. */
   readonly pid: number;
 }
 
@@ -21,7 +21,10 @@ export function getCephUnitName({ type, id }: CephDaemon): string {
   return `ceph-${type}@${id}.service`;
 }
 
-/** systemd separates the units with an empty line, and prints the properties in an order of its own. */
+/**
+ * Reads the state of the daemons' systemd units. In the output, an empty line separates the units, and the properties are not in the
+ * requested order.
+ */
 export function cephUnitStatesQuery(daemons: readonly CephDaemon[]): Query<readonly CephUnitState[]> {
   const command = readOnlyCommand(
     commandTimeoutsMs.systemd,
@@ -37,22 +40,26 @@ export function cephUnitStatesQuery(daemons: readonly CephDaemon[]): Query<reado
       const [state, pid] = [/^ActiveState=([a-z-]+)$/m.exec(block)?.[1], /^MainPID=(\d{1,10})$/m.exec(block)?.[1]];
       if (state === undefined || pid === undefined)
         throw createUnparsableOutputError(source, `the state of ${getCephUnitName(daemon)}`, text);
-      // A restart passes through `inactive`, and leaves the unit `active` until its job begins. Neither state is final then.
+      // During a restart, the unit stays `active` until systemd begins the job, and is briefly `inactive` later. While a job is pending,
+      // both states are therefore reported as `queued`.
       const isQueued = /^Job=\d/m.test(block) && !state.endsWith('activating');
       return { daemon, state: isQueued ? 'queued' : state, pid: Number(pid) };
     });
   });
 }
 
-/** Queues the job and returns at once. systemd completes the job even if proxroll is killed. */
+/**
+ * Asks systemd to start, stop or restart the daemons' units, without waiting for the result. systemd completes the job even if proxroll is
+ * killed.
+ */
 export async function controlCephUnits(
   hostShell: HostShell,
   verb: 'start' | 'stop' | 'restart',
   daemons: readonly CephDaemon[],
 ): Promise<void> {
   const units = daemons.map(getCephUnitName);
-  // Ceph's units allow only three starts in 30 minutes, and this resets the count. It fails for a unit that systemd has unloaded, which
-  // has no count.
+  // Ceph's units allow only three starts in 30 minutes, and `reset-failed` resets that counter. Its exit code is ignored, because the
+  // command fails for a unit that systemd has unloaded, and such a unit has no counter.
   if (verb !== 'stop')
     await hostShell.shell.run(hostShell.host, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', ...units));
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', verb, '--no-block', ...units));

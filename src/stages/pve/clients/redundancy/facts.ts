@@ -16,7 +16,8 @@ import { multipathDevicesQuery } from './multipath.ts';
 const pathPrefixes = { drbd: '/proc/drbd', multipath: '/dev/disk/by-id/dm-uuid-mpath-', glusterfs: '/var/lib/glusterd/vols/' } as const;
 
 /**
- * Lists the systems that are in use on the node. storage.cfg cannot tell, because they often lie below an LVM or directory storage.
+ * Detects which of DRBD, multipath and GlusterFS the node uses. storage.cfg does not show this, because they often lie underneath an LVM or
+ * directory storage.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
