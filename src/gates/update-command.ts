@@ -1,7 +1,7 @@
 /** Decides from the way a machine's `update` command ended whether the update ran, was declined or failed. */
 
 export type UpdateCommandEnd =
-  | { readonly kind: 'exited'; readonly exitCode: number }
+  | { readonly kind: 'exited'; readonly exitCode: number; readonly output?: readonly string[] }
   | { readonly kind: 'timed-out' }
   /** The command was started but left no result, for example because the machine lost power. */
   | { readonly kind: 'interrupted' };
@@ -9,7 +9,7 @@ export type UpdateCommandEnd =
 export type UpdateCommandVerdict =
   /** The command reported no error. That does not prove that it updated anything. */
   | { readonly kind: 'ran' }
-  /** The command says that it changed nothing, so there is nothing to roll back. */
+  /** The command says that it changed nothing, or could not be started, so there is nothing to roll back. */
   | { readonly kind: 'declined'; readonly why: string }
   /** The application may be half updated, which counts as damage that the run caused. */
   | { readonly kind: 'failed'; readonly why: string };
@@ -21,11 +21,26 @@ const refusalsByExitCode: ReadonlyMap<number, string> = new Map([
   [114, 'too little disk space'],
 ]);
 
-export function judgeUpdateCommand(end: UpdateCommandEnd): UpdateCommandVerdict {
+/** Matches the message of dash, bash and BusyBox for a program on the command's first line that is missing or not executable. */
+const startFailurePattern = /\/command: (?:line )?1: (\S+): (?:(?:command )?not found|No such file or directory|Permission denied)$/;
+
+/**
+ * Returns whether the shell could not start the command's first program, so that nothing has run. The exit codes 126 and 127 alone do not
+ * show that, because a script that is halfway through an update also ends with them if it calls a missing program.
+ */
+function hasFailedToStart(command: string, exitCode: number, output: readonly string[]): boolean {
+  const program = startFailurePattern.exec(output[0] ?? '')?.[1];
+  return (exitCode === 126 || exitCode === 127) && output.length === 1 && program === command.trim().split(/[\s;]/)[0];
+}
+
+/** @param command - The command as it was run, if that is still known. */
+export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateCommandVerdict {
   if (end.kind === 'timed-out') return { kind: 'failed', why: 'it exceeded deadlines.update and was stopped' };
   if (end.kind === 'interrupted') return { kind: 'failed', why: 'it was interrupted, for example by a restart or a full disk' };
   if (end.exitCode === 0) return { kind: 'ran' };
-  const refusal = refusalsByExitCode.get(end.exitCode);
+  const refusal = hasFailedToStart(command, end.exitCode, end.output ?? [])
+    ? 'its program is missing or not executable'
+    : refusalsByExitCode.get(end.exitCode);
   const exit = `exit code ${end.exitCode}`;
   return refusal === undefined ? { kind: 'failed', why: exit } : { kind: 'declined', why: `${exit}: ${refusal}` };
 }

@@ -28,3 +28,19 @@ test('treats a command that did not end by itself as a failure', () => {
     why: 'it was interrupted, for example by a restart or a full disk',
   });
 });
+
+const startFailures = [
+  ['pihol -up', 127, ['/job/command: 1: pihol: not found'], 'declined'],
+  ['pihol; true', 127, ['/job/command: line 1: pihol: command not found'], 'declined'],
+  [' /opt/up', 127, ['/job/command: line 1: /opt/up: No such file or directory'], 'declined'],
+  ['/opt/up', 126, ['/job/command: 1: /opt/up: Permission denied'], 'declined'],
+  ['unpack; migrate', 127, ['/job/command: 1: migrate: not found'], 'failed'],
+  ['update', 127, ['/usr/bin/update: 1: update: not found'], 'failed'],
+  ['pihol || other', 127, ['/job/command: 1: pihol: not found', 'half done'], 'failed'],
+  ['pihol || other', 1, ['/job/command: 1: pihol: not found'], 'failed'],
+  ['update', 127, ['half done'], 'failed'],
+] as const;
+test("concludes that nothing has run only if the shell could not start the command's first program", () => {
+  for (const [command, exitCode, output, kind] of startFailures)
+    assert.equal(judgeUpdateCommand({ kind: 'exited', exitCode, output }, command).kind, kind, `${command}: ${exitCode}`);
+});

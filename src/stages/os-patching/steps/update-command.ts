@@ -78,10 +78,11 @@ function findUnchangedCommand(step: MachineStep, { runtime }: RunContext): strin
  *
  * @throws PauseError if the command failed. The error's code allows the guest to be rolled back.
  */
-async function reportEndedJob({ node }: MachineStep, job: EndedUpdateJob, context: RunContext): Promise<StepProbeResult> {
+async function reportEndedJob(step: MachineStep, job: EndedUpdateJob, context: RunContext): Promise<StepProbeResult> {
+  const { node } = step;
   const logFile = buildMachineLogFileName('update', node);
   await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, logFile, job.output.map((line) => `${line}\n`).join(''));
-  const verdict = judgeUpdateCommand(job);
+  const verdict = judgeUpdateCommand(job, findUnchangedCommand(step, context));
   const output = summarizeOutput(job.output);
   if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
   const next = `see ${logFile} in the run's folder, and run the command by hand`;
