@@ -4,7 +4,9 @@
 import { z } from 'zod';
 import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import type { StateStore } from '../../ports/store.ts';
+import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import type { RunState } from './run-state.ts';
 import { listRuns, readRun } from './stored-runs.ts';
 
@@ -59,10 +61,13 @@ export async function writeMetricsHistory(store: StateStore, history: MetricsHis
 export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   const nodes = { ...before.nodes };
   const machines = { ...before.machines };
-  for (const { node, stage, atMs, packages, rebooted, left, failed = false, hasOutdatedCeph } of state.nodesDone) {
+  for (const done of state.nodesDone) {
+    const { node, stage, atMs, packages, rebooted, left, failed = false, hasOutdatedCeph } = done;
     if (stage !== undefined) {
       const { atMs: lastAtMs = 0, patchedAtMs } = machines[node] ?? {};
-      if (atMs > lastAtMs) machines[node] = { stage, atMs, failed, ...omitUndefined({ patchedAtMs: failed ? patchedAtMs : atMs }) };
+      // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
+      const isPatched = !failed && !ranOnlyUpdateCommand(done) && !wasOnlyWorkLeftUndone(done, state);
+      if (atMs > lastAtMs) machines[node] = { stage, atMs, failed, ...omitUndefined({ patchedAtMs: isPatched ? atMs : patchedAtMs }) };
       continue;
     }
     const { publishedAtMs, ...known } = nodes[node] ?? {};

@@ -20,7 +20,7 @@ import {
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
-import { listRemainingWorkNotes } from '../machines/remaining-work.ts';
+import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import type { RunContext } from '../run-context.ts';
 import { patchStageMachines, isMachineFinishedOrSkipped, executeMachineStep } from '../machines/machine-turns.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
@@ -181,11 +181,6 @@ export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine)
   return 'subject' in result ? [] : result;
 }
 
-/** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
-function wasOnlyWorkLeftUndone({ node, packages, rebooted }: MachinePatchOutcome, context: RunContext): boolean {
-  return packages === 0 && !rebooted && listRemainingWorkNotes(node, context.state()).length > 0;
-}
-
 function wasPatched({ packages, rebooted, stage, failed, hasOutdatedCeph, restartedCephDaemons = 0 }: MachinePatchOutcome): boolean {
   if (hasOutdatedCeph === true) return false;
   return packages > 0 || restartedCephDaemons > 0 || rebooted || (stage !== undefined && failed !== true);
@@ -207,7 +202,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
   const unhealthy = [...unhealthyMachines, ...listUnfinishedHooks(context)];
   const { loans, nodesDone, plan } = context.state();
   return {
-    patched: nodesDone.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context)).map((done) => done.node),
+    patched: nodesDone.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.node),
     left: [
       ...loans.map(formatUnrevertedChange),
       ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),

@@ -1,8 +1,13 @@
-import type { RunState } from '../journal/run-state.ts';
+import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
 
 /** Describes the work that the machine's steps left undone without failing, such as an `update` command that declined to update. */
 export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly string[] {
   return warnings
     .filter(({ subject, isRemainingWork }) => subject === machine && isRemainingWork === true)
     .map(({ what, next }) => `${what}; next: ${next}`);
+}
+
+/** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
+export function wasOnlyWorkLeftUndone({ node, packages, rebooted }: MachinePatchOutcome, state: Pick<RunState, 'warnings'>): boolean {
+  return packages === 0 && !rebooted && listRemainingWorkNotes(node, state).length > 0;
 }
