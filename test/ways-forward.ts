@@ -151,7 +151,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
       scenario: { nodes: { pve2: { 'zfs-pools': ['rpool', 'tank'], 'zfs-pools-lost-at-boot': ['tank'] } } },
       accept: ['pve2/zfs-pool/tank'],
     },
-    { scenario: atReboot({ does: 'returns-with-a-degraded-pool' }), accept: ['pve2/degraded-pool/rpool'] },
+    { scenario: atReboot({ does: 'returns-with-a-degraded-pool' }), accept: ['pve2/degraded-pool/rpool+sdb3-UNAVAIL'] },
     { scenario: { ...spareStorage, ...atReboot({ 'returns-without-storage': 'scratch' }) }, accept: ['pve2/storage/scratch'] },
     { scenario: atReboot({ 'returns-with-failed-unit': 'smartd' }), accept: ['pve2/unit/smartd.service'] },
     { scenario: atReboot({ does: 'returns-with-a-wrong-clock' }), accept: ['pve2/clock'] },

@@ -7,7 +7,7 @@ import type { QuorumStatus } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isStorageOutageUnrelatedToReboot } from '../../../gates/recovery.ts';
 import { formatClearHaErrorHint, formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { maskNumbersInKernelMessage } from '../clients/boot/kernel-log.ts';
-import { describeZfsPoolProblem, type ZfsHealth } from '../../../model/cluster/node.ts';
+import { describeZfsPoolProblem, type ZfsHealth, type ZfsPoolFacts } from '../../../model/cluster/node.ts';
 import { mayStorageDependOnStoppedGuest } from '../discovery/node-selectors.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
@@ -91,8 +91,19 @@ function listPoolProblems(node: string, zfs: ZfsHealth): readonly RecoveryProble
     .filter(({ condition }) => condition !== 'whole' && condition !== 'repaired')
     .map((pool) => ({
       what: `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`,
-      ...(pool.condition === 'sick' && pool.state === 'DEGRADED' ? { key: { kind: 'degraded-pool', names: [pool.name] } } : {}),
+      ...(pool.condition === 'sick' && pool.state === 'DEGRADED'
+        ? { key: { kind: 'degraded-pool', names: [pool.name, ...listPoolFaults(pool)] } }
+        : {}),
     }));
+}
+
+/**
+ * Lists a pool's faults, such as `sdb3-UNAVAIL`, so that accepting one lost disk does not cover a second. The error counts in parentheses
+ * are left out, because they keep rising on a disk that is already known to be faulty.
+ */
+function listPoolFaults({ seen }: ZfsPoolFacts): readonly string[] {
+  const faults = seen.replaceAll(/ \([^()]*\)/g, '').split(', ');
+  return faults.map((fault) => fault.replaceAll(' ', '-'));
 }
 
 export function countResilveringPools(zfs: QueryResult<ZfsHealth>): number {

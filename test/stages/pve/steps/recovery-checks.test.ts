@@ -231,3 +231,13 @@ test('requires a known HA node, a live LRM and no failed HA service', () => {
     'HA service vm:101 is in state error',
   ]);
 });
+
+test('identifies a degraded pool by its faulty devices, so that an acceptance does not cover a further one', () => {
+  const getNames = (seen: string) => {
+    const pool: ZfsPoolFacts = { name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', seen };
+    const zfs = knownValue({ kind: 'unhealthy' as const, text: '', pools: [pool] });
+    return listNodeRecoveryProblems('pve3', before, { ...inside, zfs }, false, false)[0]?.key?.names;
+  };
+  assert.deepEqual(getNames('sdb UNAVAIL'), ['tank', 'sdb-UNAVAIL']);
+  assert.deepEqual(getNames('sdb UNAVAIL, sdc FAULTED (3 read, 9 write and 0 checksum errors)'), ['tank', 'sdb-UNAVAIL', 'sdc-FAULTED']);
+});
