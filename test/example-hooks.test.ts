@@ -37,13 +37,17 @@ async function withServer(status: number, work: (port: number, paths: readonly s
 const drain = 'kubectl drain --ignore-daemonsets --timeout=10m --force -- k8s1';
 const uncordon = 'kubectl uncordon --request-timeout=30s -- k8s1';
 const wait = 'kubectl wait --for=condition=Ready --timeout=60s node/k8s1';
+const lastWait = 'kubectl wait --for=condition=Ready --timeout=3m node/k8s1';
 const kubernetesCases = [
   ['drains the node', 'before', '', '', 0, [drain]],
   ['fails if the drain fails', 'before', '', 'drain', 1, [drain]],
   ['uncordons the node and waits for it', 'after', 'success', '', 0, [uncordon, wait]],
   ['asks to be run again until the node is ready', 'after', 'success', 'wait', 75, [uncordon, wait]],
   ['asks to be run again until the API server answers', 'after', 'success', 'uncordon', 75, [uncordon]],
-  ['only uncordons the node after a failure', 'after', 'failed', '', 0, [uncordon]],
+  ['succeeds after a failed update if the node is ready', 'after', 'failed', '', 0, [uncordon, lastWait]],
+  ['fails after a failed update if the node is not ready', 'after', 'failed', 'wait', 1, [uncordon, lastWait]],
+  ['only uncordons the node at a pause', 'after', 'paused', '', 0, [uncordon]],
+  ['only uncordons the node at a cancellation', 'after', 'cancelled', '', 0, [uncordon]],
 ] as const;
 for (const [title, phase, outcome, failingVerb, exitCode, lines] of kubernetesCases)
   test(`kubernetes-drain ${title}`, async () => {
