@@ -39,11 +39,12 @@ const controlPollMs = 5000;
  * Runs the "before" commands of the hooks that apply to a machine or to the whole run, in the order of the configuration. A command is
  * skipped if it has already succeeded for this update and the run has not paused since.
  *
+ * @param mayRetry - If false, a command that asks to be run again later has failed.
  * @returns True if a command was run, which may have taken a long time.
  * @throws PauseError if a command fails or its program is not safe to run.
  * @throws ProcessStoppedError or CancelRequestedError.
  */
-export async function runBeforeHooks(subject: HookSubject, context: RunContext): Promise<boolean> {
+export async function runBeforeHooks(subject: HookSubject, context: RunContext, mayRetry = true): Promise<boolean> {
   // Hooks that have only an "after" command are recorded first, so that they still run if another hook's "before" command fails.
   const hooks = Object.entries(context.runtime.config.hooks)
     .filter(([, settings]) => doesHookApply(settings, subject))
@@ -61,10 +62,27 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext):
       await context.record({ type: 'loan.taken', loan: toTemporaryChange(after, context) });
     }
     if (!isDue) continue;
-    await runUntilVerdict(before, minutesToMs(settings.retry_minutes), context);
+    await runUntilVerdict(before, mayRetry ? minutesToMs(settings.retry_minutes) : 0, context);
     hasRun = true;
   }
   return hasRun;
+}
+
+/**
+ * Gives the "before" commands one attempt ahead of a guest's rollback, and only warns if one fails. They may depend on the guest that is
+ * broken, and retries could use up the time in which a rollback is allowed.
+ *
+ * @returns True if a command may have run.
+ */
+export async function tryBeforeHooksForRollback(subject: HookSubject, context: RunContext): Promise<boolean> {
+  try {
+    return await runBeforeHooks(subject, context, false);
+  } catch (error) {
+    if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
+    const what = `${error.draft.what} (${error.draft.seen}), which does not prevent the rollback`;
+    await context.record({ type: 'warned', subject: subject.title, what, next: 'check the guest after the run' });
+    return true;
+  }
 }
 
 /**

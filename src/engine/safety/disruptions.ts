@@ -9,11 +9,11 @@
 import type { Config } from '../../config/schema.ts';
 import { listMachinesDisruptedByStep, mayInterruptNodeGuests, toDisruptedGuest } from '../../gates/disrupted-machines.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
-import { isMachineStep, type Step } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, isMachineStep, type Step } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { PauseError } from '../../model/run/pause.ts';
 import { beginSilences, endSilences } from '../alertmanager/silences.ts';
-import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from '../hooks/run-hooks.ts';
+import { runAfterHooks, runBeforeHooks, tryBeforeHooksForRollback, warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
@@ -30,14 +30,18 @@ function areDisruptionsObserved({ hooks, alertmanager }: Config): boolean {
 }
 
 /** Silences a machine's alerts and runs its "before" hooks. Returns true if a hook ran, which may have taken a long time. */
-async function onDisruptionBegins(machine: DisruptedMachine, context: RunContext): Promise<boolean> {
+async function onDisruptionBegins(machine: DisruptedMachine, context: RunContext, step?: Step): Promise<boolean> {
   // The silences are created first, because a hook that drains the machine can already trigger alerts.
   await beginSilences(machine, context);
+  // A rollback consists of these two steps. Its hooks get their one attempt before the first.
+  const stepKind = getStepKindWithoutStage(step?.kind ?? '');
+  if (stepKind === 'shut-down') return tryBeforeHooksForRollback(machine, context);
+  if (stepKind === 'roll-back') return false;
   return runBeforeHooks(machine, context);
 }
 
 /**
- * Runs the "after" hooks and then ends the silences of the machines whose update is over.
+ * Runs the "after" hooks and ends the silences of the machines whose update is over.
  *
  * @param getOutcome - Takes the name of a node or machine, and returns how its update ended, or `undefined` to leave its hooks and silences
  * untouched.
@@ -47,6 +51,9 @@ async function onDisruptionsEnd(
   getOutcome: (turn: string) => DisruptionOutcome | undefined,
   context: RunContext,
 ): Promise<readonly PauseError[]> {
+  // An "after" hook can take a long time, during which a machine that has not recovered must be able to alert.
+  const getUnsuccessfulOutcome = (turn: string) => (getOutcome(turn) === 'success' ? undefined : getOutcome(turn));
+  if (context.state().loans.some(({ kind }) => kind === 'hook')) await endSilences(getUnsuccessfulOutcome, context);
   const failures = await runAfterHooks((subject) => (subject.kind === 'run' ? undefined : getOutcome(subject.turn)), context);
   await endSilences(getOutcome, context);
   return failures;
@@ -67,7 +74,7 @@ export async function beginStepDisruptions(step: Step, context: RunContext): Pro
   if (isStale || (needsGuests && !context.getClusterState().guests.known)) await waitForGuestList(context);
   let hasWaited = false;
   for (const machine of listMachinesDisruptedByStep(step, context.getClusterState(), context.state().plan, config))
-    hasWaited = (await onDisruptionBegins(await waitForGuestName(machine, context), context)) || hasWaited;
+    hasWaited = (await onDisruptionBegins(await waitForGuestName(machine, context), context, step)) || hasWaited;
   return hasWaited;
 }
 
