@@ -40,7 +40,7 @@ test('distinguishes boots regardless of the name of the init process', () => {
     `1 (${name}) S 0 1 1 0 -1 4194560 36601 146629109 0 20884 183 282 1747939 72677 20 0 1 0 ${began} 61165568 2988\n`;
   assert.equal(parsed(bootIdAndPid1StartTimeQuery, id + stat('systemd', 11)), `${id.trim()} 11`);
   assert.equal(parsed(bootIdAndPid1StartTimeQuery, id + stat('my ) S 0 init', 99)), `${id.trim()} 99`);
-  assert.throws(() => parsed(bootIdAndPid1StartTimeQuery, 'no\n1 (x) S\n'), /first process/);
+  assert.throws(() => parsed(bootIdAndPid1StartTimeQuery, 'no\n1 (x) S\n'), /start time of process 1/);
 });
 
 test('lists only explicitly chosen ports, regardless of the column layout', () => {

@@ -99,9 +99,9 @@ test('distinguishes a replica that never synced from one with an invalid time', 
     "104-0      Yes        local/pve2              2026-03-01_04:00:00              pending        2.5          3 command 'zfs' failed",
   ];
   assert.deepEqual(parsed(replicationStateQuery, `${head}${lines.join('\n')}\n`), [
-    { job: '101-0', lastSyncS: Date.UTC(2026, 2, 1, 4) / 1000 },
-    { job: '102-0', lastSyncS: 0 },
-    { job: '104-0', lastSyncS: Date.UTC(2026, 2, 1, 4) / 1000 },
+    { job: '101-0', lastSyncS: Date.UTC(2026, 2, 1, 4) / 1000, failCount: 0, isSyncing: false },
+    { job: '102-0', lastSyncS: 0, failCount: 0, isSyncing: false },
+    { job: '104-0', lastSyncS: Date.UTC(2026, 2, 1, 4) / 1000, failCount: 3, isSyncing: false },
   ]);
 });
 
