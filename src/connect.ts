@@ -110,6 +110,7 @@ export async function connect(
     listener: await createRunListener(runtime, loaded, log),
     redact: loaded.redact,
     warn: (text) => log.warn(text),
+    hasTextfileFolder: existsSync(config.metrics.textfile_folder),
     writeTextfile: (text) => writeMetricsTextfile(config.metrics.textfile_folder, text),
     serveMetrics,
     getStopSignal: () => {

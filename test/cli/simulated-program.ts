@@ -333,6 +333,7 @@ export class SimulatedProgram {
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
           createNotificationListener(notifies, clock, host, site.config.web_address),
         ]),
+        hasTextfileFolder: true,
         writeTextfile: (text) => write(text).then(() => 'proxroll.prom'),
         serveMetrics: () => Promise.reject(new Error('nobody scrapes here')),
       });

@@ -62,11 +62,14 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
   /** Holds the id of the run that this process cancelled. The id is kept because the run may end before it can be looked up again. */
   let cancelledRun: string | undefined;
+  const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
     ...createHoldActions(runtime, localShell, caller),
-    ...createInventoryActions(runtime, isServiceActive),
-    ...createMetricsActions(runtime, isServiceActive, dependencies),
+    ...createInventoryActions(runtime, isServiceActive, async () => {
+      if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();
+    }),
+    ...metricsActions,
     setServiceStatus,
     check: async () => {
       const clusterState = await discoverCluster(runtime);

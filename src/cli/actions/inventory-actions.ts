@@ -9,9 +9,11 @@ import type { StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
 
+/** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
   runtime: Runtime,
   isServiceActive: () => Promise<boolean>,
+  onRefreshed: () => Promise<void>,
 ): Pick<CliActions, 'readInventory' | 'refreshInventory'> {
   const { store } = runtime.ports;
   return {
@@ -23,6 +25,7 @@ export function createInventoryActions(
       const reason = await findReasonToKeepPackageLists(store, cluster);
       const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined });
       await writeInventory(store, inventory);
+      await onRefreshed();
       return reason && `the package lists were not refreshed, because ${reason}`;
     },
   };

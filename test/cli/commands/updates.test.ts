@@ -90,6 +90,12 @@ test('refreshes the package lists of enrolled machines, and never enters a guest
   );
 });
 
+test('rewrites the metrics file after a refresh, so that alerts follow the inventory between runs', async () => {
+  const program = await createCluster('{}', { pve3: { pending: [openssl] } });
+  await program.calls(['updates', '--refresh']);
+  assert.match(program.figures.at(-1)?.text ?? '', /^proxroll_updates_security\{stage="pve",machine="pve3",cluster="prod"\} 1$/m);
+});
+
 test('shows the true state of a held and an excluded node', async () => {
   const program = await createCluster('excluded_nodes: [pve2]', { pve2: { pending: [manager] }, pve3: { pending: [openssl] } });
   await program.calls(['hold', 'pve3']);
