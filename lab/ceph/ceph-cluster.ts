@@ -76,7 +76,15 @@ export async function waitForHealthyCeph(cluster: LabCluster): Promise<void> {
   try {
     await pollUntil('a healthy Ceph cluster', 300_000, isHealthy, 2_000);
   } catch (error) {
-    console.log((await cluster.ssh.try(cluster.node('pve1').address, 'ceph status; ceph health detail; ceph tell mds.cephfs:0 dump_blocked_ops', 20_000)).stdout);
+    console.log(
+      (
+        await cluster.ssh.try(
+          cluster.node('pve1').address,
+          'ceph status; ceph health detail; ceph tell mds.cephfs:0 dump_blocked_ops',
+          20_000,
+        )
+      ).stdout,
+    );
     throw error;
   }
 }

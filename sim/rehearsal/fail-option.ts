@@ -1,6 +1,6 @@
 /** Parses the values of `proxroll rehearse --fail`. Each value becomes a scenario action that is tied to a suitable step of the plan. */
 import type { Config } from '../../src/config/schema.ts';
-import { formatGuestTitle, needsEvacuation } from '../../src/model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning } from '../../src/model/guests/guest.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import { valueOrDefault } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
@@ -110,7 +110,7 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
   const guest = valueOrDefault(snapshot.guests, []).find((item) => item.vmid === vmid);
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
-  if (!needsEvacuation(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
+  if (!mayGuestBeRunning(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
   const emptied = plan.tracks.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
   const movesToFreeCapacity = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
   if (!emptied && !movesToFreeCapacity)

@@ -1,6 +1,12 @@
 /** Compares the `schedule` setting with what the systemd timer really does, and both of them with the maintenance windows. */
 import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
-import { formatScheduledStart, listWallClockStarts, parseSchedule, toCalendarExpressions, type TimerState } from '../model/time/schedule.ts';
+import {
+  formatScheduledStart,
+  listWallClockStarts,
+  parseSchedule,
+  toCalendarExpressions,
+  type TimerState,
+} from '../model/time/schedule.ts';
 import type { Config } from './schema.ts';
 
 export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'>;

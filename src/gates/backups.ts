@@ -3,7 +3,7 @@ import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { formatDuration } from '../model/text/format.ts';
 import type { BackupAttempt, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
-import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 
@@ -44,7 +44,7 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
   const unreadable = isRequired ? findUnreadableStorage(state) : findUnreadableLog(state);
 
   return (guest) => {
-    if (!needsEvacuation(guest)) return { kind: 'ok' };
+    if (!mayGuestBeRunning(guest)) return { kind: 'ok' };
     const createdAtMs = Math.max(
       (guest.config.known ? guest.config.value.createdAtMs : undefined) ?? 0,
       ...(changes.get(guest.vmid) ?? []).map(({ atMs }) => atMs),

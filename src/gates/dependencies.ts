@@ -2,7 +2,7 @@
  * Models which machines depend on others for storage or a quorum vote. A dependency can block or reorder patching, but never adds a machine
  * to a run.
  */
-import { needsEvacuation, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 
@@ -74,7 +74,7 @@ export function listGuestsUsingMachineStorage(machine: MachineIdentity, cluster:
   return cluster.guests.value.filter(
     (guest) =>
       guest.vmid !== machine.vmid &&
-      needsEvacuation(guest) &&
+      mayGuestBeRunning(guest) &&
       (!guest.config.known || listRequiredStorages(guest).some((storage) => served.includes(storage))),
   );
 }

@@ -3,7 +3,7 @@ import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../model/guests/evacuation-method.ts';
-import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import {
@@ -70,7 +70,7 @@ export function listRestartedGuests(node: string, cluster: ClusterState, plan: P
 function listEvacuatedWithRestart(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
   const moved = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));
   return valueOrDefault(cluster.guests, [])
-    .filter((guest) => needsEvacuation(guest) && (guest.node === node || moved.has(guest.vmid)))
+    .filter((guest) => mayGuestBeRunning(guest) && (guest.node === node || moved.has(guest.vmid)))
     .filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind));
 }
 
@@ -101,7 +101,7 @@ function listGuestsInterruptedByNodeStep(
         evacuated.has(guest.vmid) &&
         guest.node !== node &&
         guest.kind === 'lxc' &&
-        needsEvacuation(guest) &&
+        mayGuestBeRunning(guest) &&
         getMethod(guest) === 'ha-manager',
     );
   }

@@ -1,5 +1,5 @@
 /** Predicts which storages become unavailable while a node is patched, and what happens to the guests that use them. */
-import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import {
@@ -52,7 +52,7 @@ export function forecastStorageOutages(
   const restarting = guests.filter(
     (guest) =>
       guest.node === node.name &&
-      needsEvacuation(guest) &&
+      mayGuestBeRunning(guest) &&
       evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind),
   );
   // `providers` is a work list of everything that goes down, where `undefined` stands for the node itself. The loop appends each guest

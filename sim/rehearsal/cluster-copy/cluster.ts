@@ -2,7 +2,7 @@
  * Builds a simulated copy of a real cluster from its discovered state. Anything that discovery does not reveal, or that the
  * simulator cannot model, is reported rather than silently guessed.
  */
-import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
+import { getRequiredMemoryBytes, mayGuestBeRunning, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import { buildCephSpec, getPresentCeph } from './ceph.ts';
@@ -121,7 +121,7 @@ function listPlacedGuests(snapshot: ClusterState, missing: CopyGapReporter): rea
 }
 
 function isUp(guest: GuestFacts): boolean {
-  return guest.status.known && needsEvacuation(guest);
+  return guest.status.known && mayGuestBeRunning(guest);
 }
 
 function getGuestMemoryShare({ host }: NodeFacts, guestBytes: number): number {

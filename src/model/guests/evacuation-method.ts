@@ -1,5 +1,5 @@
 /** Chooses how a guest is taken off its node, based on its configured policy, its type and whether it is under HA. */
-import { needsEvacuation, type GuestFacts, type GuestKind } from './guest.ts';
+import { mayGuestBeRunning, type GuestFacts, type GuestKind } from './guest.ts';
 import { hasLocalDisks, isFullyReplicated, isEfiDisk, listLocalDisks } from './disks.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 
@@ -79,7 +79,7 @@ export function isHaManagedGuest(guest: GuestFacts, cluster: ClusterState): bool
 
 /** Returns true if the guest has to be migrated or stopped before its node reboots. */
 export function mustEvacuateGuestBeforeReboot(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): boolean {
-  return needsEvacuation(guest) && chooseEvacuationMethod(guest, cluster, config) !== 'leave';
+  return mayGuestBeRunning(guest) && chooseEvacuationMethod(guest, cluster, config) !== 'leave';
 }
 
 export function evacuationRestartsGuest(method: EvacuationMethod, kind: GuestKind): boolean {

@@ -205,7 +205,7 @@ export function isKnownToBeRunning({ status }: GuestFacts): boolean {
 }
 
 /** Returns true if the guest may be running, so it has to be handled before its node goes down. An unknown state counts as running. */
-export function needsEvacuation(guest: GuestFacts): boolean {
+export function mayGuestBeRunning(guest: GuestFacts): boolean {
   return !guest.template && !(guest.status.known && guest.status.value.kind === 'stopped');
 }
 

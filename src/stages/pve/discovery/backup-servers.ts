@@ -5,7 +5,7 @@
 import { backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
-import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -36,5 +36,5 @@ function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { c
   // If the guest's name differs from the configured name, the VMID now belongs to a different guest. An empty name is accepted, because
   // guest names are briefly unknown after a node boots.
   const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
-  return isServer && needsEvacuation(guest) && evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
+  return isServer && mayGuestBeRunning(guest) && evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

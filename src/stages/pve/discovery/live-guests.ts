@@ -7,7 +7,7 @@ import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
 import { pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
-import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts, type GuestKind } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, type GuestFacts, type GuestKind } from '../../../model/guests/guest.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -95,7 +95,7 @@ function mayHaveBooted(node: string, guests: readonly GuestFacts[], context: Run
   const uptimeS = host.facts.uptimeS.value;
   if (uptimeS < guestAutostartTimeoutS || isAutostartingGuests(uptimeS, host.facts.services.value)) return true;
   const before = cluster.guests.known ? cluster.guests.value : [];
-  const ran = new Set(before.filter((guest) => guest.node === node && needsEvacuation(guest)).map(({ vmid }) => vmid));
+  const ran = new Set(before.filter((guest) => guest.node === node && mayGuestBeRunning(guest)).map(({ vmid }) => vmid));
   return guests.some((guest) => guest.node === node && ran.has(guest.vmid) && !isKnownToBeRunning(guest));
 }
 
@@ -127,7 +127,7 @@ export async function readGuestsOnNode(
   const strangers = containers.filter((vmid) => !here.some((guest) => guest.vmid === vmid)).map((vmid) => getTitle('lxc', vmid));
   for (const vmid of Object.keys(processes).map(Number)) {
     const guest = here.find((entry) => entry.vmid === vmid);
-    if (guest !== undefined && needsEvacuation(guest)) continue;
+    if (guest !== undefined && mayGuestBeRunning(guest)) continue;
     // A PID file does not prove that the VM is running: a killed process leaves the file behind, and an incoming migration creates it
     // early.
     if (!(await isGuestUp({ node, vmid, kind: 'qemu' }, context))) continue;
@@ -136,7 +136,7 @@ export async function readGuestsOnNode(
   }
   const running = knownValue({ kind: 'running' } as const);
   return {
-    guests: here.map((guest) => (started.has(guest.vmid) && !needsEvacuation(guest) ? { ...guest, status: running } : guest)),
+    guests: here.map((guest) => (started.has(guest.vmid) && !mayGuestBeRunning(guest) ? { ...guest, status: running } : guest)),
     strangers,
   };
 }

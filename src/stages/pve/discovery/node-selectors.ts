@@ -1,6 +1,6 @@
 /** Selects facts about one node from the cluster state, such as its guests, its file systems and its baseline before a reboot. */
 import type { Config } from '../../../config/schema.ts';
-import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
 import { mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
@@ -71,7 +71,7 @@ export function isAutostartingGuests(uptimeS: number, services: Readonly<Record<
 
 /** Lists the node's guests that are running or may be running, sorted by VMID. */
 export function listActiveGuests(cluster: ClusterState, name: string): readonly GuestFacts[] {
-  return cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === name && needsEvacuation(guest)) : [];
+  return cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === name && mayGuestBeRunning(guest)) : [];
 }
 
 /** Lists the node's active guests, except those whose policy lets them go down with the node. */

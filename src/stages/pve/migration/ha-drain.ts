@@ -10,7 +10,7 @@ import {
   formatClearHaErrorHint,
   type GuestFacts,
   formatGuestTitle,
-  needsEvacuation,
+  mayGuestBeRunning,
   isKnownToBeRunning,
   getHaServiceId,
   formatUnlockCommand,
@@ -151,7 +151,7 @@ export function assertNoGuestAbandonedByHa({ guests, snapshot: cluster }: Cluste
 
 /** Lists the node's HA guests that are stopped although their requested state is `started`. */
 function listStoppedHaGuests(node: string, guests: readonly GuestFacts[]): readonly GuestFacts[] {
-  return guests.filter((guest) => guest.node === node && guest.ha?.requested === 'started' && !needsEvacuation(guest) && !guest.template);
+  return guests.filter((guest) => guest.node === node && guest.ha?.requested === 'started' && !mayGuestBeRunning(guest) && !guest.template);
 }
 
 /**

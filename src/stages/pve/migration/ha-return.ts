@@ -3,7 +3,7 @@ import { CommandFailedError } from '../../../clients/core/command.ts';
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { haResourcesQuery, requestHaServiceMigration, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { formatGuestTitle, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaNodePriorities } from '../../../model/guests/ha-rules.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
@@ -67,7 +67,7 @@ export async function recordStrandedHaGuests(
     if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestTemporaryChange(guest.vmid, context) !== undefined)
       continue;
     // Guests on offline nodes are skipped, because their reported status may be minutes old.
-    if (!needsEvacuation(guest) || !getNodeOrThrow(cluster, guest.node).online) continue;
+    if (!mayGuestBeRunning(guest) || !getNodeOrThrow(cluster, guest.node).online) continue;
     const { vmid, kind } = guest;
     const change = { vmid, guest: kind, title: formatGuestTitle(guest), home: node } as const;
     if (guest.ha === undefined) await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...change, to: guest.node } });

@@ -2,7 +2,7 @@
 import type { Config } from '../../../config/schema.ts';
 import { getStorageDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
-import { type GuestFacts, formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
+import { type GuestFacts, formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
@@ -25,7 +25,7 @@ export function listGuestsBlockingDrain(
   const isSpared = (guest: GuestFacts) => sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
   const here = guests.filter(
     (guest) =>
-      guest.node === node && (mustEvacuateGuestBeforeReboot(guest, cluster, config) || !needsEvacuation(guest)) && !isSpared(guest),
+      guest.node === node && (mustEvacuateGuestBeforeReboot(guest, cluster, config) || !mayGuestBeRunning(guest)) && !isSpared(guest),
   );
   const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
   return filterRunningGuests([...here, ...consumers], context);
@@ -45,8 +45,8 @@ export async function filterRunningGuests(guests: readonly GuestFacts[], context
   for (const guest of guests.filter(({ template }) => !template)) {
     const last = listMovesOfGuest(context.state(), guest.vmid).at(-1);
     const wasPowerChanged = last !== undefined && ['shutdown', 'halt', 'offline-migration', 'start'].includes(last.how);
-    const mayBeStale = last !== undefined && (wasPowerChanged || !needsEvacuation(guest));
-    if (mayBeStale ? await isGuestUp(guest, context) : needsEvacuation(guest)) up.push(guest);
+    const mayBeStale = last !== undefined && (wasPowerChanged || !mayGuestBeRunning(guest));
+    if (mayBeStale ? await isGuestUp(guest, context) : mayGuestBeRunning(guest)) up.push(guest);
   }
   return up;
 }
@@ -74,7 +74,7 @@ export function listGuestsStoppedByNodeReboot(
   return guests.filter(
     (guest) =>
       guest.node === node &&
-      needsEvacuation(guest) &&
+      mayGuestBeRunning(guest) &&
       chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave' &&
       findGuestTemporaryChange(guest.vmid, context) === undefined,
   );

@@ -10,7 +10,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { isReplicaStale } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
-import { formatGuestTitle, needsEvacuation, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -39,7 +39,7 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
   // With `drain: when-rebooting`, a node that reboots is drained only after its upgrade.
   if (nodePlan === undefined || (!nodePlan.drained && nodePlan.rebootReasons.length === 0)) return;
   const leaving = valueOrDefault(cluster.guests, []).filter((guest) => {
-    if (guest.node !== node || guest.replicas === undefined || !needsEvacuation(guest)) return false;
+    if (guest.node !== node || guest.replicas === undefined || !mayGuestBeRunning(guest)) return false;
     return evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
   });
   const timeoutMs = minutesToMs(config.deadlines.drain);

@@ -1,6 +1,6 @@
 /** Calculates the memory and storage that active and planned moves will use on their target nodes. */
 import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
-import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getRequiredMemoryBytes, mayGuestBeRunning, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { PlannedGuestMigration } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -35,7 +35,7 @@ export function getMemoryReservedForHaMoves(
   const { services } = ha.value;
   return sumByTarget(
     guests.value.flatMap((guest) => {
-      if (guest.node !== node || guest.ha === undefined || !needsEvacuation(guest)) return [];
+      if (guest.node !== node || guest.ha === undefined || !mayGuestBeRunning(guest)) return [];
       const to = services.find(({ sid }) => sid === getHaServiceId(guest))?.target ?? findPlannedTargetNode(guest, node, context.state());
       return to === undefined ? [] : [[to, valueOrDefault(getRequiredMemoryBytes(guest), 0)] as const];
     }),
@@ -112,7 +112,7 @@ export function listCapacityObstaclesToGuestReturn(
 ): readonly string[] {
   const guests = cluster.guests.known ? cluster.guests.value : [];
   const residents = getResidentVmids(home, context);
-  if (!guests.some((other) => other.node === home && needsEvacuation(other) && !residents.has(other.vmid))) return [];
+  if (!guests.some((other) => other.node === home && mayGuestBeRunning(other) && !residents.has(other.vmid))) return [];
   const options = {
     olderTargets: 'allow',
     haMaintenance: 'allow',

@@ -1,7 +1,7 @@
 /** Determines whether each moved or stopped guest is back to normal, and warns about those that are not. */
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { getTemporaryChangeId, formatRevertCommand, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -27,7 +27,7 @@ export async function detectNodeRebootSinceGuestMove(
     .state()
     .guests.filter(({ vmid, end }) => vmid === guest.vmid && end === 'arrived')
     .at(-1);
-  if (arrival === undefined || needsEvacuation(guest)) return undefined;
+  if (arrival === undefined || mayGuestBeRunning(guest)) return undefined;
   const boot = await readNodeBootState(guest.node, context);
   if (!hasNodeBootedSince(arrival.startedAtMs, boot, context)) return undefined;
   if (boot.startsGuests) return 'autostart-running';
@@ -51,7 +51,7 @@ export async function findPendingShutdownRequestTimeMs(
   context: RunContext,
 ): Promise<number | undefined> {
   // If the guest's node currently reports no status, the guest counts as running and is queried directly below.
-  const askedAtMs = needsEvacuation(guest) ? findLastShutdownRequestMs(change, guest, context) : undefined;
+  const askedAtMs = mayGuestBeRunning(guest) ? findLastShutdownRequestMs(change, guest, context) : undefined;
   const nowMs = context.runtime.ports.clock.now();
   if (askedAtMs === undefined || nowMs - askedAtMs >= maxShutdownDurationMs) return undefined;
   const now = await runQuery(getHostShell(context, guest.node), guestStatusQuery(guest));
@@ -114,7 +114,7 @@ export async function checkGuestReturnComplete(
     case 'guest-moved':
       if ((await getNextOfflineMovePhase(guest, context)) !== undefined) return undefined;
       if (guest.node === change.home) return 'it is back';
-      if (needsEvacuation(guest) || (await detectNodeRebootSinceGuestMove(guest, context)) !== undefined) return undefined;
+      if (mayGuestBeRunning(guest) || (await detectNodeRebootSinceGuestMove(guest, context)) !== undefined) return undefined;
       return (await isGuestUp(guest, context)) ? undefined : `someone else stopped it on ${guest.node}`;
     case 'guest-stopped':
       if (!(await isGuestUp(guest, context))) return undefined;

@@ -4,7 +4,7 @@
  */
 import { compareNamesIgnoringCase, compareNamesNaturally } from '../../../model/text/compare-names.ts';
 import { formatBytes } from '../../../model/text/format.ts';
-import { formatGuestTitle, getRequiredMemoryBytes, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, getRequiredMemoryBytes, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import {
   findMigrationObstacles,
   createCompatibilityCheck,
@@ -231,7 +231,7 @@ function sumCommittedMemory(guests: readonly GuestFacts[]): ReadonlyMap<string, 
   const committed = new Map<string, QueryResult<number>>();
   for (const guest of guests) {
     const sum = committed.get(guest.node) ?? knownValue(0);
-    if (!needsEvacuation(guest) || !sum.known) continue;
+    if (!mayGuestBeRunning(guest) || !sum.known) continue;
     const bytes = getRequiredMemoryBytes(guest);
     if (bytes.known) committed.set(guest.node, knownValue(sum.value + bytes.value));
     else committed.set(guest.node, unknownValue(`the memory size of ${formatGuestTitle(guest)} on that node is unknown (${bytes.why})`));

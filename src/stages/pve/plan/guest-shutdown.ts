@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../config/schema.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
-import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
@@ -36,7 +36,7 @@ export function listGuestsToShutDown(node: string, cluster: ClusterState, config
   return [
     ...guests.filter(
       (guest) =>
-        (needsEvacuation(guest) || (mayAutostart && startsWithNode(guest))) &&
+        (mayGuestBeRunning(guest) || (mayAutostart && startsWithNode(guest))) &&
         isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
     ),
     ...listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config),

@@ -1,7 +1,7 @@
 /** Explains why a node is not patched or a guest is not migrated, and gives the smallest change that would fix it. */
 import type { Config } from '../../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
-import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -82,7 +82,7 @@ function explainWhyGuestStays(
   { snapshot: cluster, plan }: PlanWithFindings,
   config: Config,
 ): readonly SkippedNodeOrGuestExplanation[] {
-  if (!needsEvacuation(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
+  if (!mayGuestBeRunning(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
   if (!hasTurn) {
     const left = plan.left.find(({ subject }) => subject === guest.node);
     return [

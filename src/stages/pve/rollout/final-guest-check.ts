@@ -2,7 +2,7 @@
 import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
-import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestInUnexpectedState, PostRunGuestCheck } from '../../../model/guests/final-guest-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -131,7 +131,7 @@ async function findStoppedGuests(
   for (const guest of guests) {
     if (guest.template || (isKnownToBeRunning(guest) && !staleNodes.has(guest.node))) continue;
     if (!touched.has(guest.vmid)) {
-      if (!needsEvacuation(guest)) down.push(guest);
+      if (!mayGuestBeRunning(guest)) down.push(guest);
       continue;
     }
     try {

@@ -1,5 +1,5 @@
 /** Checks ahead of a drain whether its first guests can migrate, so that the drain starts without delay. */
-import { type GuestFacts, needsEvacuation } from '../../../model/guests/guest.ts';
+import { type GuestFacts, mayGuestBeRunning } from '../../../model/guests/guest.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { sortGuestsByMemoryDescending } from '../migration/drain-dispatch.ts';
 import {
@@ -21,7 +21,7 @@ export function listNextGuestsToMove(node: string, hasFailed: (vmid: number) => 
   const guests = seen.known ? seen.value : [];
   const capacityGuests = listPendingMovesToFreeCapacity(node, guests, context.state(), hasFailed).map(({ guest }) => guest);
   return limitToPrefetchBatch(
-    [...capacityGuests, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && needsEvacuation(guest)))],
+    [...capacityGuests, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && mayGuestBeRunning(guest)))],
     context,
   );
 }

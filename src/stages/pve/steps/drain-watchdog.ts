@@ -1,5 +1,5 @@
 /** Pauses a drain that has stalled, or whose node does not enter HA maintenance in time. */
-import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
@@ -69,7 +69,7 @@ export function isShuttingDown({ vmid }: GuestFacts, { records }: DrainState): b
 }
 
 function isRunningHaGuest(guest: GuestFacts): boolean {
-  return guest.ha !== undefined && needsEvacuation(guest);
+  return guest.ha !== undefined && mayGuestBeRunning(guest);
 }
 
 /** Explains why HA guests are still on the node. The list is empty if that cannot be read. */

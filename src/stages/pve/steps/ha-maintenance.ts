@@ -3,7 +3,7 @@
  * HA manager and of the node's local resource manager (LRM).
  */
 import { requestHaServiceStateChange, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
-import { formatGuestTitle, needsEvacuation, getHaServiceId } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, getHaServiceId } from '../../../model/guests/guest.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
@@ -122,7 +122,7 @@ async function releaseShutdownGuestsFromHa(node: string, context: RunContext): P
   if (![defaultPolicy, ...Object.values(byTag), ...Object.values(byVmid)].includes('shutdown')) return;
   const { snapshot: cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
-    if (guest.node !== node || !needsEvacuation(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
+    if (guest.node !== node || !mayGuestBeRunning(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'ha-stop') continue;
     const { vmid, kind } = guest;
     const { requested } = guest.ha;
@@ -138,7 +138,7 @@ async function recordGuestsWithoutFailback(node: string, context: RunContext): P
   if (!config.return_guests || !listHaServices(context.getClusterState()).some(({ failback }) => failback === false)) return;
   const { snapshot: cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
-    if (guest.node !== node || !needsEvacuation(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
+    if (guest.node !== node || !mayGuestBeRunning(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
     const { vmid, kind } = guest;
     // A guest that an earlier drain moved to this node is skipped, because the journal already records its original node.
     if (hasHaFailback(guest, cluster) || findGuestTemporaryChange(vmid, context) !== undefined) continue;

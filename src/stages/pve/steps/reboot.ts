@@ -18,7 +18,7 @@ import { runningProgramsQuery } from '../clients/boot/soft-reboot.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
 import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
-import { formatGuestTitle, needsEvacuation } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
 import type { HoldFileContents } from '../../../model/cluster/node.ts';
@@ -315,7 +315,7 @@ async function assertNodeEmpty(
   if (!cluster.guests.known) throw new UnreadableStateError(`cannot read the list of guests: ${cluster.guests.why}`);
   const { guests, strangers: unknownVms } = await readGuestsOnNode(node, cluster.guests.value, processes, context);
   const here = await filterRunningGuests(
-    guests.filter((guest) => mustEvacuateGuestBeforeReboot(guest, cluster, context.runtime.config) || !needsEvacuation(guest)),
+    guests.filter((guest) => mustEvacuateGuestBeforeReboot(guest, cluster, context.runtime.config) || !mayGuestBeRunning(guest)),
     context,
   );
   if (here.length + unknownVms.length > 0)

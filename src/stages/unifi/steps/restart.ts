@@ -145,7 +145,10 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     const again = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const laterProblem = findRecoveryProblem(again, before);
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
-      return { yes: false, seen: laterProblem ?? 'the device has checked in with the controller only once since its restart' };
+      return {
+        yes: false,
+        seen: laterProblem ?? 'waiting for the device to check in with the controller a second time, to confirm that it stays connected',
+      };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
         what: `${step.node} restarted without installing the new firmware`,

@@ -5,7 +5,7 @@
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import type { Config } from '../../../../config/schema.ts';
-import { needsEvacuation } from '../../../../model/guests/guest.ts';
+import { mayGuestBeRunning } from '../../../../model/guests/guest.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { PreflightCheck, PreflightScope, FindingWithoutCheckName, PreflightCheckFindings } from '../check-context.ts';
@@ -92,7 +92,7 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): PreflightChe
   const { nodes, guests } = cluster;
   if (!guests.known || nodes.length < 2) return [];
   const sizes = guests.value.flatMap((guest) =>
-    needsEvacuation(guest) && guest.memoryBytes.known && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config))
+    mayGuestBeRunning(guest) && guest.memoryBytes.known && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config))
       ? [guest.memoryBytes.value]
       : [],
   );

@@ -3,7 +3,7 @@ import type { Config } from '../../../../config/schema.ts';
 import { isSetInConfigFile, formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import type { SuggestedFix } from '../../../../model/run/finding.ts';
-import { needsEvacuation, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, getGuestPolicyConfigPath, type GuestPolicy } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../../placement/policy-feasibility.ts';
@@ -67,6 +67,6 @@ function shouldChangeDefault(guests: readonly GuestFacts[], cluster: ClusterStat
   if (guests.some((guest) => getGuestPolicyConfigPath(guest, config)[1] !== 'default')) return false;
   return cluster.guests.value.every(
     (guest) =>
-      !needsEvacuation(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config),
+      !mayGuestBeRunning(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config),
   );
 }

@@ -1,6 +1,6 @@
 /** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
-import { type GuestFacts, formatGuestTitle, needsEvacuation, getGuestCliTool } from '../../../../model/guests/guest.ts';
+import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
@@ -22,7 +22,7 @@ export const checkGuestLocks: PreflightCheck = (context) => {
     const tool = getGuestCliTool(guest.kind);
     const task = tasks.find((candidate) => candidate.id === String(guest.vmid));
     // A hibernated guest stays on its node with its lock until its owner resumes it.
-    if (!needsEvacuation(guest) && guest.lock === 'suspended') return [];
+    if (!mayGuestBeRunning(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
       return {
         severity: getSeverityOfDrainProblem(guest.node, context),
@@ -32,7 +32,7 @@ export const checkGuestLocks: PreflightCheck = (context) => {
         next: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
-      severity: needsEvacuation(guest) ? getSeverityOfDrainProblem(guest.node, context) : 'warning',
+      severity: mayGuestBeRunning(guest) ? getSeverityOfDrainProblem(guest.node, context) : 'warning',
       subject: title,
       what: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
       seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',

@@ -108,8 +108,7 @@ test('keeps HA guests with anti-affinity on different nodes', () => {
 });
 
 test('predicts the basic HA scheduler by priority, then service count, then name, regardless of free memory', () => {
-  const managed = (priorities: readonly (number | undefined)[]) =>
-    ({ mover: 'manager', managed: { sid: 'vm:101', priorities } }) as const;
+  const managed = (priorities: readonly (number | undefined)[]) => ({ mover: 'manager', managed: { sid: 'vm:101', priorities } }) as const;
   const where = (given: PlacementProblem) => {
     const plan = solvePlacement(given);
     return plan.kind === 'planned'
