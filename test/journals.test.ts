@@ -85,7 +85,7 @@ const unknownEntries: readonly [what: string, change: (event: Record<string, unk
   [
     'a step',
     (event) => ({ ...event, steps: [{ id: 'pve/pve2/transmute', kind: 'transmute', node: 'pve2', why: '' }] }),
-    /plans pve\/pve2\/transmute, and this proxroll knows no step transmute; resume it with release 0\.1\.0/,
+    /the run includes step pve\/pve2\/transmute, but this release of proxroll does not support transmute steps; resume it with release 0\.1\.0/,
   ],
 ];
 for (const [what, change, says] of unknownEntries)

@@ -47,7 +47,7 @@ proxroll status | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; systemctl 
       'removing the setting restores the default, and config check reports that it misses the window',
       `${saveConfig('windows: [sat 04:00-08:00]')}; ${showTimer}; proxroll config check; echo exit $?`,
       /OnCalendar=Sun \*-\*-\* 04:00:00/,
-      /It will be refused/,
+      /That run will not start/,
       /can never start a run.*Sunday at 04:00 by default/,
       /exit [^0]/,
     ),

@@ -56,7 +56,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: `setsid sleep 1002 & trap '' TERM; seq 300000; echo waiting; sleep 1003`,
     snapshot: false,
     boots: 1,
-    reported: /stuck.*exceeded deadlines\.update and was stopped.*300000 \/ waiting/,
+    reported: /stuck.*exceeded its time limit \(deadlines\.update\) and was stopped.*300000 \/ waiting/,
     check: [
       'has no process, unit or large log left of its command',
       `! pgrep -f '^[s]leep 100[23]' && ! systemctl list-units --all | grep proxroll-update && [ "$(du -sk /var/lib/proxroll-update | cut -f1)" -lt 400 ] && echo ok`,

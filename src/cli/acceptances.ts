@@ -26,7 +26,7 @@ export function describeAcceptancesOrThrow(
   const ids = [...new Set(reported.map(({ id }) => id))].filter((id) => !acceptedIds.includes(id));
   throw new CommandRefusedError(
     `cannot accept ${formatList(unmatched)}: no current finding has ${unmatched.length === 1 ? 'this id' : 'these ids'}`,
-    ids.length === 0 ? 'no finding can be accepted now' : `these can be accepted now: ${formatList(ids)}`,
-    'correct the id, or leave it out if the problem is solved; a finding that is printed without an id cannot be accepted',
+    ids.length === 0 ? 'there is currently no problem that --accept can override' : `these can be accepted now: ${formatList(ids)}`,
+    'correct the id, or leave it out if the problem is solved; a problem that is printed without an id cannot be overridden',
   );
 }

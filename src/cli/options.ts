@@ -35,11 +35,11 @@ export function hasJsonOption(command: Command): boolean {
 }
 
 export function addAcceptOption(command: Command): Command {
-  return command.option('--accept <id>', 'accept the finding with this id for this run only; can be repeated', collectFindingId);
+  return command.option('--accept <id>', 'override the failed check with this id, for this run only; can be repeated', collectFindingId);
 }
 
 function collectFindingId(value: string, previous?: readonly string[]): readonly string[] {
   if (!/^\w[\w.@+/-]{0,199}$/.test(value))
-    throw new InvalidArgumentError('It must be the id that is printed with a finding, such as pve2/interface/enp1s0f0.');
+    throw new InvalidArgumentError('It must be the id that is printed with a failed check, such as pve2/interface/enp1s0f0.');
   return collectRepeatedOption(value, previous);
 }

@@ -57,7 +57,7 @@ function formatNextStart(startsMs: number | undefined, config: Config): string {
   if (startsMs === undefined) return 'The timer is on, but systemd reports no next start. For details: systemctl status proxroll.timer';
   const next = `Next scheduled run: ${formatWeekdayDateTime(startsMs)}`;
   return getConfiguredWindowStatus(config, startsMs).kind === 'closed'
-    ? `${next}. It will be refused, because no maintenance window is open then.`
+    ? `${next}. That run will not start, because no maintenance window is open then.`
     : next;
 }
 
@@ -97,7 +97,7 @@ export async function applySchedule(session: CliSession): Promise<void> {
     throw new CommandRefusedError(
       `the timer only uses ${defaultConfigFile}`,
       '',
-      'put the schedule there, and run the command without --config',
+      'set the schedule in that file, and run the command without --config',
     );
   const timer = await session.environment.openTimer?.();
   if (timer === undefined) throw new CommandRefusedError('systemd is not running on this machine', '', 'run this command on the node');

@@ -62,7 +62,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
  */
 function formatExitCodeNote(exit: ExitCode): string {
   const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
-  return `exit code ${exit} means "${codeName}"; the label that systemd shows for this code does not apply`;
+  return `exit code ${exit} means "${codeName}"; ignore the generic name that systemd shows for this exit code`;
 }
 
 function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: RunLogLevel; readonly text: string } {
@@ -96,7 +96,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'wait-cancelled':
       return { level: 'warning', text: 'nothing was started: the scheduled run was cancelled while it was waiting to start' };
     case 'dry-run':
-      return { level: 'info', text: `dry run, steps not executed: ${outcome.refused}` };
+      return { level: 'info', text: `this was a dry run, so the following was not executed: ${outcome.refused}` };
     default:
       return outcome satisfies never;
   }

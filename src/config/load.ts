@@ -101,7 +101,9 @@ function sortAndLimitProblems(problems: readonly YamlProblem[], file: string): r
   const [next] = sorted.slice(maxListedProblems);
   return [
     ...sorted.slice(0, maxListedProblems).map((problem) => ({ file, ...problem, what: truncateMessage(problem.what) })),
-    ...(next === undefined ? [] : [{ file, ...next, what: 'there are more problems from this line onwards, which are not listed' }]),
+    ...(next === undefined
+      ? []
+      : [{ file, ...next, what: 'further problems from this line onwards are not listed; fix the ones above, then check the file again' }]),
   ];
 }
 

@@ -53,7 +53,10 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
     });
   // An inactive timer is not reported as out of date, because it receives the configured schedule when it is started.
   if (timer.isActive && !isScheduleApplied(config, timer))
-    issues.push({ severity: 'note', what: 'the timer does not have the current schedule yet; to update it: proxroll config apply' });
+    issues.push({
+      severity: 'note',
+      what: 'the configured schedule has not been applied to proxroll.timer yet; to update it: proxroll config apply',
+    });
   if (!timer.isActive && config.schedule.length > 0)
     issues.push({ severity: 'note', what: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
   return issues.map((issue) => ({ ...issue, key: 'schedule' }));

@@ -295,7 +295,7 @@ async function readCredential(name: string, access: SecretSourceReader): Promise
   }
   return access.credentialsFolder === undefined
     ? {
-        missing: `there is no credential ${name} in ${credentialStores.join(', ')}; credentials from other places are only available to the service`,
+        missing: `there is no credential ${name} in ${credentialStores.join(', ')}; a systemd credential stored elsewhere can only be read by proxroll.service`,
       }
     : { missing: `the service has no credential ${name}: add LoadCredential=${name} to it with: systemctl edit proxroll` };
 }

@@ -54,7 +54,7 @@ export function judgeAlertmanager(
       severity: 'blocker',
       subject,
       what: `${blockingAlerts.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(blockingAlerts)}`,
-      seen: 'alertmanager.wait_for allows no node to be patched meanwhile',
+      seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
       next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
       passes: true,
     };
@@ -63,7 +63,7 @@ export function judgeAlertmanager(
     severity: 'blocker',
     subject,
     what: 'Alertmanager has just started and may not know all firing alerts yet',
-    seen: 'it has been running for less than 3 min',
+    seen: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
     next: 'wait until Prometheus has sent its alerts again',
     passes: true,
   };

@@ -134,7 +134,13 @@ function buildUnknownHealthFinding(why: string): CephFinding {
 
 function buildExternalCephFinding(why: string): CephFinding {
   const what = 'the health of the external Ceph in /etc/pve/ceph.conf is not checked';
-  return { severity: 'info', subject: 'cluster', what, seen: `no node can run Ceph daemons, and the query failed: ${why}`, next: '' };
+  return {
+    severity: 'info',
+    subject: 'cluster',
+    what,
+    seen: `no node is set up to run Ceph daemons, and querying the Ceph status failed: ${why}`,
+    next: '',
+  };
 }
 
 /**
@@ -176,7 +182,7 @@ function listMissingManager({ managers }: PresentCephFacts): readonly CephProble
   return [
     {
       what: 'Ceph has no active manager',
-      seen: 'without one, the reported state of the placement groups is outdated',
+      seen: 'without an active manager, Ceph reports an outdated state of its placement groups',
       next: 'on a node with a manager: systemctl restart ceph-mgr.target',
       endangers: anyDaemonStop,
     },
@@ -205,7 +211,7 @@ function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly 
     ...reportIfAny(
       relevant.filter((code) => acceptedCodes.includes(code) && errors.includes(code)),
       {
-        what: 'Ceph reports an error that harmless_ceph_checks accepts',
+        what: 'Ceph reports an error, which does not stop the run because it is listed in harmless_ceph_checks',
         next: 'remove the code from harmless_ceph_checks once its cause is fixed',
         endangers: [],
       },

@@ -43,8 +43,11 @@ function listPoolProblems(node: string, { pools = [], indispensableHosts, unsett
     return [
       {
         what: `a Ceph pool would stop serving I/O without the OSDs of ${node}`,
-        seen: withoutSpare.length > 0 ? describePools(withoutSpare) : 'ceph osd ok-to-stop refuses although Ceph is clean',
-        next: 'give each pool a size above its min_size and its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only',
+        seen:
+          withoutSpare.length > 0
+            ? describePools(withoutSpare)
+            : '"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean',
+        next: 'make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only',
         endangers: ['stop-osds'],
       },
     ];

@@ -43,6 +43,6 @@ export function findCephRestartObstacle(
     return 'Ceph needs three monitors to keep its quorum during a restart';
   if (type === 'osd' && Object.keys(osdsByHost).length < 2) return 'no other host has OSDs';
   if (type === 'mds' && cephFs !== undefined && cephFs.standbys.length === 0 && isServingCephFs(cephFs, id))
-    return 'CephFS has no spare metadata server';
+    return 'CephFS has no standby metadata server to take over during a restart';
   return undefined;
 }

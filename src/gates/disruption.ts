@@ -33,7 +33,13 @@ export type MachineDowntimeVerdict =
 export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): MachineDowntimeVerdict {
   const objections = dependencies.flatMap((dependency): readonly MachineDowntimeBlocker[] => {
     if (dependency.known) return findObjections(dependency.value);
-    return [{ why: `cannot determine what depends on it: ${dependency.why}`, fix: 'fix the cause of this error', transient: true }];
+    return [
+      {
+        why: `cannot check which guests or services depend on this machine: ${dependency.why}`,
+        fix: 'fix the cause of this error',
+        transient: true,
+      },
+    ];
   });
   if (objections.length === 0) return { kind: 'proceed' };
   return {
@@ -73,7 +79,11 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       const { daemons, safety } = dependency;
       if (safety.safe) return [];
       return [
-        { why: `Ceph cannot spare ${daemons}: ${safety.why}`, fix: 'check ceph -s, and wait until Ceph has recovered', transient: true },
+        {
+          why: `it is not safe to stop Ceph ${daemons}: ${safety.why}`,
+          fix: 'check ceph -s, and wait until Ceph has recovered',
+          transient: true,
+        },
       ];
     }
     case 'backup-server': {

@@ -37,7 +37,7 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
   if (newKernel !== undefined) return `kernel ${newKernel} is new`;
   const others = duePackages.value.filter((name) => !softPackages.includes(name));
   if (others.length > 0) return `${others.join(', ')} only take${others.length === 1 ? 's' : ''} effect with a boot`;
-  if (duePackages.value.length === 0) return 'the reboot is not caused by an updated package';
+  if (duePackages.value.length === 0) return 'a soft reboot is only used to activate package updates, and this reboot has another reason';
   return rebootRequired.value.length > 0 ? '/run/reboot-required requests a full reboot' : undefined;
 }
 
@@ -71,7 +71,7 @@ function findStorageObstacle(
 ): string | undefined {
   if (!cephOsds.known) return cephOsds.why;
   if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be reactivated after a soft reboot';
-  if (devices === undefined) return 'its block devices were not checked';
+  if (devices === undefined) return 'it is unknown whether its block devices would be reactivated after a soft reboot';
   if (!devices.known) return devices.why;
   const device = findBlockDeviceLostInSoftReboot(devices.value);
   if (device === undefined) return undefined;

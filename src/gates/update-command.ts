@@ -16,7 +16,7 @@ export type UpdateCommandVerdict =
 
 /** These are the exit codes with which the Proxmox VE community scripts refuse an unattended update. Any other command may use them too. */
 const refusalsByExitCode: ReadonlyMap<number, string> = new Map([
-  [75, 'it has to be run by hand, or later'],
+  [75, 'the update cannot run unattended now; run it by hand or try again later'],
   [113, 'too little CPU or memory'],
   [114, 'too little disk space'],
 ]);
@@ -35,7 +35,7 @@ function hasFailedToStart(command: string, exitCode: number, output: readonly st
 
 /** @param command - The command as it was run, if that is still known. */
 export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateCommandVerdict {
-  if (end.kind === 'timed-out') return { kind: 'failed', why: 'it exceeded deadlines.update and was stopped' };
+  if (end.kind === 'timed-out') return { kind: 'failed', why: 'it exceeded its time limit (deadlines.update) and was stopped' };
   if (end.kind === 'interrupted') return { kind: 'failed', why: 'it was interrupted, for example by a restart or a full disk' };
   if (end.exitCode === 0) return { kind: 'ran' };
   const refusal = hasFailedToStart(command, end.exitCode, end.output ?? [])

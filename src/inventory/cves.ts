@@ -66,6 +66,9 @@ export function addCveFixesToRow(
 ): InventoryRow {
   const sources = [...new Set(cveFixes.flatMap((fix) => (fix.state === 'installed' ? fix.package : [])))];
   if (sources.length === 0) return { ...row, reading, cveFixes };
-  const reasons = [...valueOrDefault(reading.restartReasons, []), `the CVE fixes for ${formatShortList(sources)} may not be in use yet`];
+  const reasons = [
+    ...valueOrDefault(reading.restartReasons, []),
+    `the CVE fixes for ${formatShortList(sources)} are installed, but may need a restart to take effect`,
+  ];
   return { ...row, reading: { ...reading, restartReasons: knownValue(reasons) }, cveFixes };
 }

@@ -155,7 +155,7 @@ async function inspectGuestOrMachine(
 }
 
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {
-  const unknown = unknownValue('proxroll can only count the updates of this system');
+  const unknown = unknownValue('this system reports only the number of pending updates, without details');
   return { readAtMs, unnamedUpdates, updates: [], keptBack: [], heldPackages: [], listsFetchedAtMs: unknown, restartReasons: unknown };
 }
 

@@ -120,7 +120,7 @@ function addRunRecords(
 function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap<string, PackageListRefreshAttempt> {
   const attempts = new Map<string, PackageListRefreshAttempt>();
   if (run === undefined) return attempts;
-  const error = `the attempt in run ${run.run} did not succeed`;
+  const error = `the refresh during run ${run.run} did not succeed`;
   for (const { id, kind, node } of run.waves.flatMap(({ steps }) => steps)) {
     if (!/(^|-)refresh$/.test(getStepKindWithoutStage(kind))) continue;
     const state = run.steps.get(id);

@@ -67,7 +67,10 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   ];
 }
 
-const notEnrolledReason: SkipReason = { why: 'it is not enrolled for patching', lift: 'proxroll guests prints the lines that enroll it' };
+const notEnrolledReason: SkipReason = {
+  why: 'it is not enrolled for patching',
+  lift: 'to see what to add to the configuration, run: proxroll guests',
+};
 
 function buildMachineRow(name: string): InventoryRow {
   return { kind: 'machine', name, title: name, enrolled: true, cveFixes: [] };

@@ -96,7 +96,9 @@ export function addJournaldPriority({ level, text }: RunLogLine): string {
 }
 
 function formatBaseline({ title, probes }: GuestHealthBaseline): string {
-  return probes.length === 0 ? `${title} does not respond, so the run will not wait for it` : `${title} answers on ${formatList(probes)}`;
+  return probes.length === 0
+    ? `${title} already fails to respond, so the run will not wait for it to respond after its restart`
+    : `${title} answers on ${formatList(probes)}`;
 }
 
 function describeEvent(event: RunEvent, state: RunState): RunLogLine {
@@ -180,7 +182,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
 
 function describeHookEnd(event: Extract<RunEvent, { type: 'hook.ended' }>, { hooks }: RunState): RunLogLine {
   const call = hooks[event.number - 1];
-  if (call === undefined) throw new Error(`the journal ends hook command ${event.number}, which never started`);
+  if (call === undefined)
+    throw new Error(`the run journal is inconsistent: it records the end of hook command ${event.number}, but not its start`);
   const output = summarizeHookOutput(event);
   const text = `${formatHookTitle(call)}: ${describeHookResult(event.result, call.timeoutMs)}${output === '' ? '' : ` (${output})`}`;
   return judgeHookResult(event.result) === 'stop' ? warning(text) : info(text);

@@ -68,7 +68,11 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((change) => change.kind === kind).length ?? 0, { kind }]),
   );
   const oldestChangeMs = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
-  single('loan_oldest_timestamp_seconds', 'When the oldest outstanding temporary change was made.', toSeconds(oldestChangeMs));
+  single(
+    'loan_oldest_timestamp_seconds',
+    'When proxroll made the oldest temporary change that it has not undone yet.',
+    toSeconds(oldestChangeMs),
+  );
 
   const apt = (name: string, help: string, getValue: (item: AptProgressMetrics) => number | undefined): void =>
     gauge(
@@ -160,7 +164,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   );
   perInventoryRow(
     'updates_data_timestamp_seconds',
-    'The time of the last inspection or of the package lists, whichever is older.',
+    'When the update data was current: the last inspection or the last package list refresh, whichever is older.',
     (item) => toSeconds(item.dataAsOfMs),
   );
   perInventoryRow('support_end_timestamp_seconds', 'When the security support of the installed release ends.', ({ row }) =>

@@ -46,7 +46,7 @@ test('refuses an id that matches no finding, and one that is malformed', async (
   const program = await createCluster();
   const unmatched = await program.calls(['run', '--yes', '--accept', id, '--accept', 'pve2/interface/eno1']);
   assert.match(unmatched.err, /cannot accept pve2\/interface\/eno1: no current finding has this id/);
-  assert.match((await program.calls(['resume', '--accept', '$(reboot)'])).err, /It must be the id that is printed with a finding/);
+  assert.match((await program.calls(['resume', '--accept', '$(reboot)'])).err, /It must be the id that is printed with a failed check/);
   assert.equal(program.log, '');
 });
 

@@ -27,7 +27,7 @@ test('plans, rehearses, runs and reports the restarts of outdated Ceph daemons',
   const plan = await show('plan');
   assert.match(
     plan,
-    /pve2 0 packages; Ceph restarts after the last node: mon\.pve2 pve3 1 package; Ceph restarts after the last node: osd\.4 and osd\.5 /,
+    /pve2 0 packages; Ceph daemons to restart once all nodes are patched: mon\.pve2 pve3 1 package; Ceph daemons to restart once all nodes are patched: osd\.4 and osd\.5 /,
   );
   assert.match(await show('run', '--dry-run'), /Ready: 2 nodes, 1 package, 3 Ceph daemon restarts/);
   assert.match(await show('rehearse'), /Ceph daemons to restart: mon\.pve2, osd\.4, osd\.5 .* A run would finish/);
@@ -43,7 +43,10 @@ test('reports outdated Ceph daemons as remaining work with reboot: never', async
   const { program, show, listRestarts } = await createProgram('reboot: never');
   await program.runs();
   assert.deepEqual(listRestarts(), []);
-  assert.match(await show('status'), /1 node partly patched \(Ceph runs old code\) .* remaining: a restart of osd\.4 and osd\.5 is needed/);
+  assert.match(
+    await show('status'),
+    /1 node partly patched \(Ceph still runs the old version\) .* remaining: a restart of osd\.4 and osd\.5 is needed/,
+  );
   assert.match(await show('plan'), /not planned pve2 a restart of mon\.pve2 is needed .* pve3 a restart of osd\.4 and osd\.5 is needed/);
 });
 

@@ -268,7 +268,7 @@ test('pauses a run even when the configuration is invalid', async () => {
 
 const nowhere = (code: string) => () => Promise.reject(Object.assign(new Error(`${code}: no such thing, open 'x'`), { code, path: 'x' }));
 const namedFiles: readonly [argv: string, environment: Partial<CliEnvironment>, err: RegExp][] = [
-  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: specify the digest of a plan, "now"/],
+  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: specify the id \(digest\) of a plan, "now"/],
   ['plan diff x now', { readText: nowhere('EISDIR') }, /^proxroll: x is a folder, not a file\n/],
   ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: its folder does not exist\n/],
   ['report --html -o x', { writeText: nowhere('EACCES') }, /^proxroll: x cannot be written: permission denied\n/],
@@ -407,7 +407,7 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
   [
     { kind: 'dry-run', findings: [], plan, refused: 'pve2: apt-get update' },
     0,
-    /^<6>dry run, steps not executed: pve2: apt-get update/,
+    /^<6>this was a dry run, so the following was not executed: pve2: apt-get update/,
     /\nDry run: nothing was changed\. Package lists were not refreshed, so more updates may be pending\.\n$/,
   ],
 ];
@@ -443,7 +443,7 @@ test('the service does not fail on a requested pause, and explains the exit code
   assert.deepEqual([ordered.exit, /exit code/.test(ordered.out)], [0, false]);
   assert.equal(reported.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
   const other = await ends(paused);
-  assert.match(other.out, /\n<6>exit code 4 means "paused"; the label that systemd shows for this code does not apply\n$/);
+  assert.match(other.out, /\n<6>exit code 4 means "paused"; ignore the generic name that systemd shows for this exit code\n$/);
   assert.equal(other.exit, 4);
 });
 
@@ -768,7 +768,7 @@ test('the timer starts nothing and does not fail while the cluster is on hold', 
   });
   assert.equal(
     out,
-    '<4>scheduled runs are suspended: the cluster is on hold (/etc/proxroll/maintenance: new switches, until: 2026-12-01); to let the timer start runs again: proxroll unhold --cluster\n',
+    '<4>scheduled runs are suspended: the cluster is on hold (/etc/proxroll/maintenance: new switches, until: 2026-12-01); to allow scheduled runs again: proxroll unhold --cluster\n',
   );
   assert.equal(exit, 0);
 });

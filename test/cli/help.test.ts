@@ -91,8 +91,8 @@ const helps: readonly [argv: string, text: string][] = [
       --node <name>    limit the run to this node; can be repeated
       --stage <name>   limit the run to this stage: pve, guests, machines, unifi,
                        certificates or exporters; can be repeated
-      --accept <id>    accept the finding with this id for this run only; can be
-                       repeated
+      --accept <id>    override the failed check with this id, for this run only;
+                       can be repeated
       --plan <digest>  run this plan without asking; abort if the plan has changed
       --now            ignore the maintenance windows for this run
   --reboot-only    reboot every node once without installing updates
@@ -124,7 +124,7 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help                       show this help
 
     Commands:
-      diff [options] <first> <second>  compare two plans, each given as a digest, a
+      diff [options] <first> <second>  compare two plans, each given as a plan id, a
                                        file written by plan --json, or "now" for the
                                        current plan
     `,
@@ -156,7 +156,7 @@ const helps: readonly [argv: string, text: string][] = [
     Commands:
       check [options]  check the configuration; report errors with line numbers
       show [options]   show the settings that you changed, with their defaults
-      apply            pass the schedule to proxroll.timer; this happens
+      apply            apply the configured schedule to proxroll.timer; this happens
                        automatically while the timer is on
   sudoers          print the sudoers file that gives ssh_user full root access;
                        install it as /etc/sudoers.d/proxroll on every node

@@ -142,6 +142,6 @@ test('config apply leaves the timer alone if the configuration is invalid or is 
 
 test('shows the next start that systemd reports, and says if it will be refused', async () => {
   assert.equal((await call(['config', 'apply'], '{}', packaged)).text, 'Next scheduled run: Sun 2026-03-08 04:00 ');
-  assert.match((await call(['config', 'apply'], 'windows: sat 03:00-07:00', packaged)).text, /04:00\. It will be refused/);
+  assert.match((await call(['config', 'apply'], 'windows: sat 03:00-07:00', packaged)).text, /04:00\. That run will not start/);
   assert.match((await call(['config', 'apply'], '{}', off)).text, /^No run is scheduled\./);
 });

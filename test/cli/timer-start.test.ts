@@ -167,7 +167,7 @@ test('shows a waiting start in status, refuses a second start, and lets cancel e
   await passTime(service, 5 * minuteMs);
   assert.match(
     oneLine((await service.calls(['status'])).out),
-    /The timer fired on 2026-03-01 04:00 and is waiting.*a backup of 102 is running on pve2/,
+    /The run scheduled for 2026-03-01 04:00 is waiting.*a backup of 102 is running on pve2/,
   );
   assert.equal((await readStatus(service)).lastStart?.state, 'waiting');
   const second = await service.calls(['run', '--yes', '--node', 'pve3']);

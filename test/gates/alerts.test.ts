@@ -51,7 +51,7 @@ test('blocks while alerts fire', () => {
     severity: 'blocker',
     subject: 'cluster',
     what: 'an alert is firing: Down',
-    seen: 'alertmanager.wait_for allows no node to be patched meanwhile',
+    seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
     next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
     passes: true,
   });
@@ -63,7 +63,7 @@ test('trusts an empty list only three minutes after Alertmanager has started', (
     severity: 'blocker',
     subject: 'cluster',
     what: 'Alertmanager has just started and may not know all firing alerts yet',
-    seen: 'it has been running for less than 3 min',
+    seen: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
     next: 'wait until Prometheus has sent its alerts again',
     passes: true,
   });

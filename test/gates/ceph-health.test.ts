@@ -65,7 +65,7 @@ const recordedVerdicts: Readonly<Record<string, readonly string[]>> = {
   'flags-noout-noautoscale': ['warning: noautoscale and noout'],
   'host-has-nodown-noup': ['blocker: nodown on pve2 and noup on pve2', 'warning: noout on pve2'],
   'noout-of-one-osd': ['warning: noout on osd.0'],
-  'no-manager': ['blocker: without one, the reported state of the placement groups is outdated'],
+  'no-manager': ['blocker: without an active manager, Ceph reports an outdated state of its placement groups'],
   'one-mds': ['warning: no standby on another node can take over cephfs; clients that mount it would hang until the node is back'],
   'pool-size-2-min-2': ['blocker: pool two (size 2, min_size 2)'],
   'pool-ec-2-1-min-3': ['blocker: pool ec (size 3, min_size 3)'],
@@ -228,7 +228,7 @@ const messages: readonly (readonly [Partial<PresentCephFacts>, Request, what: st
   [
     error('NEW'),
     accept('NEW'),
-    'Ceph reports an error that harmless_ceph_checks accepts',
+    'Ceph reports an error, which does not stop the run because it is listed in harmless_ceph_checks',
     'remove the code from harmless_ceph_checks once its cause is fixed',
   ],
   [
@@ -299,7 +299,7 @@ test('notes an external Ceph that cannot be queried', () =>
       severity: 'info',
       subject: 'cluster',
       what: 'the health of the external Ceph in /etc/pve/ceph.conf is not checked',
-      seen: 'no node can run Ceph daemons, and the query failed: permission denied',
+      seen: 'no node is set up to run Ceph daemons, and querying the Ceph status failed: permission denied',
       next: '',
     },
   ]));

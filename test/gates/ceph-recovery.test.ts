@@ -84,7 +84,7 @@ test('lets Ceph daemons stop only if Ceph agrees', () => {
     assessMachineDowntime([knownValue({ kind: 'ceph', daemons: 'osd.0', safety: { safe: false, why: 'too few copies' } })]),
     {
       kind: 'wait',
-      why: 'Ceph cannot spare osd.0: too few copies',
+      why: 'it is not safe to stop Ceph osd.0: too few copies',
       fix: 'check ceph -s, and wait until Ceph has recovered',
     },
   );

@@ -82,7 +82,7 @@ test('ignores CephFS if the node does not reboot', () =>
   ));
 
 const poolAdvice =
-  'give each pool a size above its min_size and its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only';
+  'make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only';
 const mdsAdvice = 'add a metadata server on another node: pveceph mds create';
 
 test('gives the evidence, the advice and the endangered work', () => {
@@ -99,7 +99,7 @@ test('gives the evidence, the advice and the endangered work', () => {
     all.map(({ seen, next, endangers }) => [seen, next, ...endangers]),
     [
       ['pool vms (size 2, min_size 2)', poolAdvice, 'stop-osds'],
-      ['ceph osd ok-to-stop refuses although Ceph is clean', poolAdvice, 'stop-osds'],
+      ['"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean', poolAdvice, 'stop-osds'],
       [
         'pool vms (size 2, min_size 1)',
         'a disk failure during that time would lose data; make sure that backups are current, or add redundancy to the pool',

@@ -62,7 +62,7 @@ test('names the obstacle only for daemons that the cluster can never spare', () 
       'Ceph needs three monitors to keep its quorum during a restart',
       undefined,
       'no other host has OSDs',
-      'CephFS has no spare metadata server',
+      'CephFS has no standby metadata server to take over during a restart',
       undefined,
     ],
   );

@@ -65,7 +65,7 @@ test('allows a machine that provides nothing', () => assert.deepEqual(assessMach
 test('does not proceed while a dependency is unknown', () => {
   assert.deepEqual(assessMachineDowntime([unknownValue('no answer')]), {
     kind: 'wait',
-    why: 'cannot determine what depends on it: no answer',
+    why: 'cannot check which guests or services depend on this machine: no answer',
     fix: 'fix the cause of this error',
   });
 });

@@ -85,7 +85,11 @@ const cases: readonly (readonly [title: string, change: Change, refusal: string 
     { duePackages: knownValue(['dbus', 'pve-firmware']) },
     'dbus, pve-firmware only take effect with a boot',
   ],
-  ['refuses if no package is the reason', { duePackages: knownValue([]) }, 'the reboot is not caused by an updated package'],
+  [
+    'refuses if no package is the reason',
+    { duePackages: knownValue([]) },
+    'a soft reboot is only used to activate package updates, and this reboot has another reason',
+  ],
   ['refuses if a reboot was requested', host({ rebootRequired: knownValue(['x']) }), '/run/reboot-required requests a full reboot'],
   [
     'refuses an older systemd',
@@ -107,7 +111,11 @@ const cases: readonly (readonly [title: string, change: Change, refusal: string 
     'zfs-mount.service would not be restarted after a soft reboot',
   ],
   ['refuses a set-up that was not read', { facts: baseFacts }, 'the requirements for a soft reboot were not checked'],
-  ['refuses block devices that were not read', host({ fastRestarts: unchecked }), 'its block devices were not checked'],
+  [
+    'refuses block devices that were not read',
+    host({ fastRestarts: unchecked }),
+    'it is unknown whether its block devices would be reactivated after a soft reboot',
+  ],
   ...['duePackages', 'cephOsds'].map((key) => [`refuses if ${key} is unknown`, { [key]: timeout }, 'timeout'] as const),
   ...['kernel', 'rebootRequired', 'zfs'].map((key) => [`refuses if ${key} is unknown`, host({ [key]: timeout }), 'timeout'] as const),
   ...['isCounted', 'watchdogStays', 'newNetwork', 'sdn', 'notStartedAgain', 'blockDevices'].map(

@@ -10,7 +10,7 @@ test('concludes from exit code 0 only that the command ran', () => {
 
 test('treats the documented exit codes as an update that was declined', () => {
   assert.deepEqual([75, 113, 114].map(judgeExit), [
-    { kind: 'declined', why: 'exit code 75: it has to be run by hand, or later' },
+    { kind: 'declined', why: 'exit code 75: the update cannot run unattended now; run it by hand or try again later' },
     { kind: 'declined', why: 'exit code 113: too little CPU or memory' },
     { kind: 'declined', why: 'exit code 114: too little disk space' },
   ]);
@@ -22,7 +22,10 @@ test('treats every other exit code as a failure', () => {
 });
 
 test('treats a command that did not end by itself as a failure', () => {
-  assert.deepEqual(judgeUpdateCommand({ kind: 'timed-out' }), { kind: 'failed', why: 'it exceeded deadlines.update and was stopped' });
+  assert.deepEqual(judgeUpdateCommand({ kind: 'timed-out' }), {
+    kind: 'failed',
+    why: 'it exceeded its time limit (deadlines.update) and was stopped',
+  });
   assert.deepEqual(judgeUpdateCommand({ kind: 'interrupted' }), {
     kind: 'failed',
     why: 'it was interrupted, for example by a restart or a full disk',

@@ -62,5 +62,5 @@ test('lists the fix of a package that is on hold', async () =>
 test('shows a huge changelog as unknown, and still reads the others', async () =>
   assert.deepEqual(
     (await createCluster({ pending: [{ name: 'jq', from: '1', to: '2', changelog: 'huge' }, expat] }).refresh(true)).updates,
-    ['jq: the new changelog entries are larger than 3 MiB', 'libexpat1: CVE-2026-1000'],
+    ['jq: the new changelog entries are too large to read (over 3 MiB)', 'libexpat1: CVE-2026-1000'],
   ));

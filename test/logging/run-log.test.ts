@@ -88,7 +88,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
         ],
       },
       'info',
-      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 does not respond, so the run will not wait for it',
+      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 already fails to respond, so the run will not wait for it to respond after its restart',
     ],
   ],
   'plan.made': [

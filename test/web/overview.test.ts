@@ -171,7 +171,7 @@ test('shows that a run is starting, and then that the service ended without one'
   assert.match(await page.getText(), /Starting the run/);
   assert.deepEqual(listActions(await page.getHtml()), []);
   page.skip(10_000);
-  assert.match(await page.getText(), /The service ended without starting a run .* Start now/);
+  assert.match(await page.getText(), /The proxroll service exited without starting a run .* Start now/);
 });
 
 test('shows a start that the root helper refused', async (context) => {

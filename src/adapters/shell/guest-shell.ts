@@ -148,9 +148,14 @@ export function createGuestShell(
       case 'goes-on':
         throw markHung(host, request, `no answer within ${formatDuration(deadlineMs)}; the command will be killed inside the VM`);
       case 'forgotten':
-        throw createError(host, request, 'no-answer', 'the guest agent no longer has the result of the command');
+        throw createError(
+          host,
+          request,
+          'no-answer',
+          'it is unknown whether the command succeeded, because the QEMU guest agent no longer has its result',
+        );
       case 'cut':
-        throw createError(host, request, 'no-answer', "the output exceeded the guest agent's limit");
+        throw createError(host, request, 'no-answer', 'the command printed more output than the QEMU guest agent can return');
       case 'refused':
         throw createError(host, request, 'unreachable', outcome.why);
       default:

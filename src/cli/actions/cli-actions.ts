@@ -144,7 +144,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         await deleteUnusedRunRequest(store, warn);
         // The saved user name is cleared, so that the next start of the service is not attributed to this user.
         await saveRequestingUser(store, undefined).catch((failure: unknown) =>
-          warn(`cannot clear the record of which user requested the run: ${String(failure)}`),
+          warn(`the next run may be wrongly attributed to you, because your saved user name could not be cleared: ${String(failure)}`),
         );
         throw error;
       }

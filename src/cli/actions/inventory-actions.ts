@@ -39,9 +39,9 @@ export function createInventoryActions(
 async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
   if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';
   try {
-    return (await findUnfinishedRun(store)) === undefined ? undefined : 'a run is unfinished; see: proxroll status';
+    return (await findUnfinishedRun(store)) === undefined ? undefined : 'an earlier run has not finished yet; see: proxroll status';
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
-    return 'a run with a damaged journal may be unfinished; see: proxroll status';
+    return 'the journal of an earlier run is damaged, so that run may not have finished; see: proxroll status';
   }
 }

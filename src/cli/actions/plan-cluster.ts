@@ -59,7 +59,7 @@ export async function discoverClusterAndBuildPlan(
     throw new CommandRefusedError(
       `--node selects nodes, but --stage ${runtime.onlyStages.join(' --stage ')} does not patch nodes`,
       '',
-      'use only one of the two options',
+      'use either --node or --stage, but not both',
     );
   const scope = await buildPreflightCheckScope(runtime, nodes);
   const holdFindings = await listClusterHoldFindings(runtime);

@@ -20,7 +20,7 @@ export function addApproveCommand(program: Command, session: CliSession): void {
   program
     .command('approve')
     .description('approve a plan for the next scheduled run')
-    .argument('[digest]', 'the digest printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
+    .argument('[digest]', 'the id of the plan, as printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
     .option('--withdraw', 'withdraw the current approval')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the approval as JSON')
@@ -40,9 +40,11 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
   await approveSavedPlan(actions, digest);
   const { timer } = await session.config();
   if (json) session.printJson({ approved: true, digest });
-  else session.print(`Plan ${digest} is approved for the timer.`);
+  else session.print(`Plan ${digest} is approved for the next scheduled run.`);
   if (timer === 'any-plan')
-    session.printNotice('The timer does not require an approval yet. To require one, add this to the configuration: timer: approved-plans');
+    session.printNotice(
+      'Scheduled runs currently start without approval. To require approval, add this to the configuration: timer: approved-plans',
+    );
 }
 
 /**
@@ -64,7 +66,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
     throw new CommandRefusedError(
       'nothing was approved: confirmation requires an interactive terminal',
       '',
-      'pass the digest (proxroll approve DIGEST), or add --yes',
+      'pass the id that proxroll plan prints (proxroll approve DIGEST), or add --yes',
     );
   const actions = await session.connect();
   const { findings, plan } = await actions.plan({
@@ -72,7 +74,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   session.printNotice(formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns('')));
-  if (isEmptyPlan(plan) || (!yes && !(await session.confirm('Approve this plan for the timer?')))) {
+  if (isEmptyPlan(plan) || (!yes && !(await session.confirm('Approve this plan for the next scheduled run?')))) {
     session.printNotice('Nothing was approved.');
     return undefined;
   }

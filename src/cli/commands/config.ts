@@ -59,7 +59,7 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     });
   config
     .command('apply')
-    .description('pass the schedule to proxroll.timer; this happens automatically while the timer is on')
+    .description('apply the configured schedule to proxroll.timer; this happens automatically while the timer is on')
     .action(() => applySchedule(session));
   config
     .command('sudoers')
@@ -119,7 +119,12 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
   if (clusterNames === undefined)
     return {
       problems,
-      notes: [{ file, what: 'refers to nodes, guests or tags: run this command as root on a node to check that they exist' }],
+      notes: [
+        {
+          file,
+          what: 'names nodes, guests or tags that could not be checked here; to check that they exist, run this command as root on a node',
+        },
+      ],
     };
   const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
     return {

@@ -8,7 +8,7 @@ export function addUnifiDevicesCliCommand(program: Command, session: CliSession)
   program
     .command('devices')
     .description('list UniFi devices, and print the configuration lines that enable updates')
-    .argument('[name]', 'list only the devices of this controller (its name under machines)')
+    .argument('[name]', 'list only the devices of this controller (as named under machines in the configuration)')
     .option('--json', 'print the result as JSON')
     .action(async (name: string | undefined, { json }: { json?: true }) => {
       const controllers = listUnifiControllers(await session.config()).map(([controllerName]) => controllerName);

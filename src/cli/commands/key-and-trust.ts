@@ -81,7 +81,7 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
     const seen = `${name} (${address}) presents the ${what} ${key.fingerprint}${previousKeys}`;
     if (json === true || !session.environment.interactive)
       throw new CommandRefusedError(
-        `${name} was not trusted: compare its ${what} first`,
+        `${name} was not trusted: you must first verify the fingerprint of its ${what}`,
         seen,
         `${key.compare}; if it matches: proxroll trust ${id} --fingerprint ${key.fingerprint}`,
       );

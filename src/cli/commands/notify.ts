@@ -107,7 +107,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
-    return `${start}; its plan will be sent later, because at the moment ${transientBlockers[0]?.what ?? ''}`;
+    return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.what ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;

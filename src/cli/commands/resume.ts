@@ -32,7 +32,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
         await actions.startService({ nodes: [], ...omitUndefined({ ignoreWindows: now }) });
       } else if (accept !== undefined)
-        session.printNotice('The run is in progress, so nothing was accepted. If it pauses, repeat this command.');
+        session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
       else if (now && state.ignoreWindows !== true)
         session.printNotice('The run is in progress, so --now has no effect. If it pauses, repeat this command.');
       session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);

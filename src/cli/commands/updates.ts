@@ -19,7 +19,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .command('updates')
     .description('show the pending updates of every node, guest and machine, worst first')
     .argument('[name]', 'list the packages of this node, guest (name or VMID) or machine')
-    .option('--cve <id>', 'show which machines have an update that names this CVE', parseCveOption)
+    .option('--cve <id>', 'show which machines have a pending update that mentions this CVE', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .option('--json', 'print the result as JSON')
     .action(async (name: string | undefined, { cve, refresh, json }: UpdatesOptions) => {
@@ -54,7 +54,7 @@ function selectMachines(inventory: Inventory, name: string): Inventory {
   const rows = inventory.rows.filter((row) => matchesMachineName(row, name));
   if (rows.length > 0) return { ...inventory, rows };
   throw new CommandRefusedError(
-    `the inventory has no node, guest or machine named ${name}`,
+    `the last check for updates found no node, guest or machine named ${name}`,
     '',
     'list them with: proxroll updates; if the machine is new, add --refresh',
   );

@@ -183,7 +183,8 @@ export function resolveNextBootKernel(
   // after `-pve`.
   const expected = pin ?? installed.find((release) => /-pve(?:-|$)/.test(release)) ?? installed[0];
   if (expected === undefined) return unknownValue('there is no kernel with an initrd in /boot');
-  if (!installed.includes(expected)) return unknownValue(`kernel ${expected} is pinned, but /boot has no such kernel with an initrd`);
+  if (!installed.includes(expected))
+    return unknownValue(`kernel ${expected} is pinned, but that kernel or its initrd is missing from /boot`);
   return knownValue({
     running: running.value,
     expected,

@@ -53,7 +53,7 @@ const silenceRuleSchema = z
 const blockingAlertNameSchema = z
   .string()
   .regex(/^[^\s*|]([^*|]*[^\s*|])?$/, 'must be the exact name of an alert, such as CephHealthError')
-  .refine((name) => name !== 'Watchdog', 'always fires, so no node would ever be patched')
+  .refine((name) => name !== 'Watchdog', 'must not be Watchdog: that alert always fires, so no node would ever be patched')
   .refine((name) => !name.startsWith('Proxroll'), "is one of proxroll's own alerts, which would block the run that resolves it");
 
 const settingsSchema = z

@@ -128,7 +128,7 @@ export const commandArgvSchema = z
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))
       reject(`must be a program and its arguments; to run nothing, write ['true']`);
     else if (isText && items.length === 1 && ambiguousPathPattern.test(first))
-      reject(`must be a list of words, because the spaces are ambiguous: [${words.join(', ')}]`);
+      reject(`must be a list of words, because it is unclear which spaces belong to the path of the program: [${words.join(', ')}]`);
     else if (isText && items.length > 1) {
       const all = items.map((text) => splitCommandLine(text.trim()) ?? []);
       const isSingleCommand = all.slice(1).every(({ length }) => length === 1);

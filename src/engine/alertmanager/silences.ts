@@ -162,7 +162,11 @@ async function reconcileOrWarn(what: string, context: RunContext): Promise<boole
     // Only the warning about silences that could not be ended is withdrawn. A warning about silences that could not be created stays,
     // because it explains any alerts that were sent in the meantime.
     for (const { subject, what, next } of listOpenWarnings(context).filter((warning) => warning.what === leftoverWarning))
-      await retractRunWarning({ type: 'warned', subject, what, next }, 'the remaining silences have been ended', context);
+      await retractRunWarning(
+        { type: 'warned', subject, what, next },
+        'the Alertmanager silences that were left over have now been ended',
+        context,
+      );
     return true;
   }
   if (!listOpenWarnings(context).some((warning) => warning.what === what))

@@ -48,6 +48,9 @@ async function findOwningPackages(hostShell: HostShell, paths: readonly string[]
       .replaceAll(/[^\w.+-]/g, '?')
       .replace(/(-\d[\d.]{0,20})?\.so(\..*)?$/, (_, version) => (version === undefined ? '.so*' : '-*.so*'))}`;
   const patterns = [...new Set(paths.map(toPattern))];
-  if (patterns.length > maxFilePatterns) return unknownValue(`more than ${maxFilePatterns} replaced files are in use`);
+  if (patterns.length > maxFilePatterns)
+    return unknownValue(
+      `running programs still use too many files from before an update to look up their packages (more than ${maxFilePatterns})`,
+    );
   return patterns.length === 0 ? knownValue([]) : tryQuery(hostShell, packagesOwningFilesQuery(patterns));
 }

@@ -93,7 +93,14 @@ export async function fetchPendingCves(
     const entry = cached === undefined ? await fetchEntry(update) : { ...cached, packages: update.packages };
     const isTooMany = countCveIds([...current, entry]) > maxCveIdsPerMachine;
     current.push(
-      isTooMany ? { ...entry, cves: unknownValue(`the changelogs name more than ${maxCveIdsPerMachine} CVEs in total`) } : entry,
+      isTooMany
+        ? {
+            ...entry,
+            cves: unknownValue(
+              `the changelogs of the pending updates name too many CVEs to list (more than ${maxCveIdsPerMachine} in total)`,
+            ),
+          }
+        : entry,
     );
   }
   const older = cache.filter((entry) => nowMs - entry.readAtMs < retentionMs && !current.some((other) => isSameUpdate(entry, other)));

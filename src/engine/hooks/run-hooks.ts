@@ -79,7 +79,7 @@ export async function tryBeforeHooksForRollback(subject: HookSubject, context: R
     return await runBeforeHooks(subject, context, false);
   } catch (error) {
     if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
-    const what = `${error.draft.what} (${error.draft.seen}), which does not prevent the rollback`;
+    const what = `${error.draft.what} (${error.draft.seen}), but the guest is rolled back to its snapshot anyway`;
     await context.record({ type: 'warned', subject: subject.title, what, next: 'check the guest after the run' });
     return true;
   }
@@ -141,7 +141,7 @@ export async function warnAboutFailedHooks(failures: readonly PauseError[], cont
       type: 'warned',
       subject: context.hosts.own,
       what: `${reason.what} (${reason.seen})`,
-      next: 'to see the command that is still due, run: proxroll loans',
+      next: 'to see which hook command has not succeeded yet, run: proxroll loans',
     });
 }
 

@@ -146,7 +146,7 @@ function parseInventory(content: string): QueryResult<Inventory> {
   const isComplete = rows.every(
     (row) => row.cveFixes.every((index) => index in cveFixes) && (row.reading?.updates ?? []).every((index) => index in updates),
   );
-  if (!isComplete) return unknownValue('part of its list of updates is missing');
+  if (!isComplete) return unknownValue('the saved list of pending updates is incomplete');
   return knownValue({
     ...rest,
     rows: rows.map(({ reading, ...row }) => ({

@@ -179,7 +179,8 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads version ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );
-  if (entry.seq !== index || entry.before !== before) throw new DamagedLineError('does not follow the line before it');
+  if (entry.seq !== index || entry.before !== before)
+    throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
   return { v: journalVersion, seq: index, at: entry.at, event: entry.event };
 }

@@ -78,7 +78,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         baselines: [],
       });
     }
-    if (state === undefined) throw new Error(`journal entry ${seq}: the run has not begun`);
+    if (state === undefined) throw new Error(`journal entry ${seq}: an event is recorded before the start of the run`);
     return (state = { ...state, lastAtMs: at, ...reduceEvent(state, event, at) });
   };
 }
@@ -155,7 +155,8 @@ function reduceEvent(
     }
     case 'hook.ended': {
       const { type, number, ...completion } = event;
-      if (state.hooks[number - 1] === undefined) throw new Error(`the journal ends hook command ${number}, which never started`);
+      if (state.hooks[number - 1] === undefined)
+        throw new Error(`the journal records the end of hook command ${number}, but not its start`);
       return { hooks: state.hooks.map((hook) => (hook.number === number ? { ...hook, end: { ...completion, atMs: at } } : hook)) };
     }
     case 'guests.probed':
@@ -181,7 +182,7 @@ function reduceEvent(
     case 'ceph.done': {
       const index = state.nodesDone.findIndex(({ node }) => node === event.node);
       const turn = state.nodesDone[index];
-      if (turn === undefined) throw new Error(`the journal names Ceph restarts on ${event.node}, whose turn has not ended`);
+      if (turn === undefined) throw new Error(`the journal records Ceph restarts on ${event.node} before that node has finished patching`);
       const { hasOutdatedCeph, ...rest } = turn;
       const left = [...turn.left.filter((note) => note !== outdatedCephNote), ...event.left];
       state.nodesDone[index] = {

@@ -84,7 +84,7 @@ function describeMissingQuorum({ quorate, totalVotes, expectedVotes, threshold, 
   if (quorate) return undefined;
   const needed =
     totalVotes >= threshold && flags.includes('WaitForAll')
-      ? 'but after a full cluster shutdown all nodes must be online once (wait_for_all)'
+      ? 'but after a full cluster shutdown quorum only returns once all nodes are online together (corosync option wait_for_all)'
       : `${threshold} are needed`;
   return `no quorum: ${totalVotes} of ${expectedVotes} votes are present, ${needed}`;
 }

@@ -54,7 +54,7 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
       await context.record({
         type: 'warned',
         subject: node.name,
-        what: `systemd units of this run may be left on ${node.name}: ${error.message}`,
+        what: `temporary systemd units that this run started may still be running on ${node.name}: ${error.message}`,
         next: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
       });
     }

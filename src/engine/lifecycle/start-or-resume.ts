@@ -229,7 +229,7 @@ function assertKnownSteps({ state }: Journal, stages: Stages): void {
   if (unknownStep === undefined) return;
   throw new JournalDamagedError(
     state.run,
-    `it plans ${unknownStep.step.id}, and this proxroll knows no step ${unknownStep.step.kind}; resume it with release ${state.version}, or cancel it there`,
+    `the run includes step ${unknownStep.step.id}, but this release of proxroll does not support ${unknownStep.step.kind} steps; resume it with release ${state.version}, or cancel it there`,
     state,
   );
 }

@@ -84,7 +84,8 @@ export function markGuestsToPatchBeforeNodes(
 const notesByTurn = {
   whole: 'restarts twice: first to test its update before other guests get it, and again when its node reboots',
   split: 'patched before the nodes, because patching its node restarts it anyway',
-  splitUnderHa: 'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
+  splitUnderHa:
+    'patched before the nodes; only the HA manager restarts this guest, so proxroll checks after the nodes are patched whether it was restarted',
 } as const;
 
 function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, EvacuationMethod>): MachinePlan {
@@ -107,10 +108,15 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
 }
 
 function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): string | undefined {
-  if (planned.alone === true) return planned.hasHooks === true ? 'its hooks surround its whole update' : 'others need it';
+  if (planned.alone === true)
+    return planned.hasHooks === true
+      ? 'its upgrade and restart must happen together, between its before and after hooks'
+      : 'other machines depend on it, so it is patched on its own';
   if (planned.mayRollBack === true) return 'an automatic rollback is only possible shortly after the snapshot';
-  if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot')) return 'its snapshot could prevent its migration';
-  if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is unavailable to clients from its upgrade until its restart';
+  if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot'))
+    return 'the snapshot taken for its upgrade could keep it from migrating off its node';
+  if (hasStep(planned, 'close') && hasStep(planned, 'restart'))
+    return 'it would otherwise be unavailable to clients from its upgrade until its node reboots';
   return undefined;
 }
 

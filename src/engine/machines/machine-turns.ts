@@ -205,7 +205,8 @@ async function runTurn(
 /** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
 async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
   const failures = await endTurnDisruptions(machine, outcome, context);
-  const next = 'the hook is tried once more at the end of the run; if it is still due then, see: proxroll loans';
+  const next =
+    'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll loans';
   return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, next }));
 }
 

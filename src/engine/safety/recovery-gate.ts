@@ -96,7 +96,7 @@ export async function waitForRestartedGuestsOrPause(turn: string, context: RunCo
   throw new PauseError('guest.unresponsive', {
     what: `${formatShortList(silent.map(({ title }) => title))} ${does} not answer after the restart for ${turn}`,
     seen: problems.map(formatHealthProblem).join('; '),
-    next: (retry) => `bring ${it} back first, because ${retry} continues with or without ${it}`,
+    next: (retry) => `bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
     guestsDown: silent.map(({ vmid }) => vmid),
   });
 }

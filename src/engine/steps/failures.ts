@@ -18,7 +18,7 @@ export function convertErrorToPause(error: unknown, context: RunContext): PauseE
   if (error instanceof ProcessStoppedError)
     return createStoppedPause(`${describeInterruptedStep(error, context)}${formatStoppedGuests(context)}`);
   if (!isTransientError(error)) return undefined;
-  if (context.stop.aborted) return createStoppedPause(`it was reading the cluster state (${error.message})`);
+  if (context.stop.aborted) return createStoppedPause(`the run was interrupted while reading the cluster state (${error.message})`);
   if (error instanceof UnparsableOutputError)
     return new PauseError('foreign.unparsable', {
       what: `${error.host} returned output that proxroll cannot parse`,
@@ -34,7 +34,8 @@ function createStoppedPause(seen: string): PauseError {
 }
 
 function describeInterruptedStep({ step }: ProcessStoppedError, { runtime }: RunContext): string {
-  if (step === undefined) return 'the run is at a hook; a command that has started will continue in the background';
+  if (step === undefined)
+    return 'the run was executing a hook; if the hook command has already started, it will continue in the background';
   const { id, kind } = step;
   if (getStepHandler(step, runtime.stages).traits.runsDetached === true)
     return `${id} is still running and will continue in the background`;

@@ -80,7 +80,7 @@ export type HoldStatus =
   | { readonly node: string; readonly known: false; readonly why: string };
 
 export function formatReleaseHoldHint(node: string | undefined, path: string): string {
-  if (node === undefined) return 'to let the timer start runs again: proxroll unhold --cluster';
+  if (node === undefined) return 'to allow scheduled runs again: proxroll unhold --cluster';
   return `to release the hold: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
 }
 

@@ -32,20 +32,20 @@ export function selectNewChangelogEntries(text: string, sinceVersion: string | u
   if (end === 0) return unknownValue('the changelog has no entry for the new version');
   if (end > 0) return knownValue(lines.slice(0, end).join('\n').trimEnd());
   if (Buffer.byteLength(text) >= maxChangelogBytes)
-    return unknownValue(`the new changelog entries are larger than ${maxChangelogBytes / 1024 ** 2} MiB`);
+    return unknownValue(`the new changelog entries are too large to read (over ${maxChangelogBytes / 1024 ** 2} MiB)`);
   // A changelog may end before the installed version, because Debian trims old entries. Its last entry must still be complete.
   const isComplete =
     lines
       .filter((line) => line.startsWith(' -- ') || entryHeaderPattern.test(line))
       .at(-1)
       ?.startsWith(' -- ') === true;
-  return isComplete ? knownValue(lines.join('\n')) : unknownValue('the changelog ends in the middle of an entry');
+  return isComplete ? knownValue(lines.join('\n')) : unknownValue('the package changelog is truncated');
 }
 
 /** Lists each CVE id in the text once, newest first. */
 export function extractCveIds(text: string): QueryResult<readonly string[]> {
   const ids = sortCveIds(Array.from(text.matchAll(/(?<![A-Za-z0-9])CVE-\d{4}-\d{4,19}(?!\d)/gi), ([id]) => id.toUpperCase()));
-  return ids.length > maxCveIds ? unknownValue(`the changelog names more than ${maxCveIds} CVEs`) : knownValue(ids);
+  return ids.length > maxCveIds ? unknownValue(`the changelog lists too many CVEs to process (more than ${maxCveIds})`) : knownValue(ids);
 }
 
 /** Removes duplicates and sorts the ids, newest first. */

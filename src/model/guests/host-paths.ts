@@ -63,7 +63,7 @@ export function findNodeLocalMounts(guest: GuestFacts, cluster: ClusterState): r
   return listRequiredHostPaths(guest)
     .filter((need) => need.kind === 'data' && !isPathOnSharedStorage(need, guest, cluster))
     .filter(({ path, optional }) => optional !== true || existsOnNode(currentNode, path) !== false)
-    .map(({ key, path }) => `it mounts ${path} of its node (${key})`);
+    .map(({ key, path }) => `it mounts the host path ${path} (${key}), which is local to its node`);
 }
 
 /** Lists the optional paths that exist on the guest's current node but not on the target. */
@@ -109,12 +109,12 @@ function existsOnNode(node: NodeFacts | undefined, name: string): boolean | unde
 function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target: NodeFacts, cluster: ClusterState): string | undefined {
   const row = findPathStorage(target.name, path, cluster);
   if (row?.shared === true)
-    return row.available ? undefined : `storage ${row.storage} with its ${path} (${key}) is not available on that node`;
+    return row.available ? undefined : `storage ${row.storage}, which holds ${path} (${key}), is not available on that node`;
   const result = findNodeFile(target, path);
   if (result?.known !== true)
     return optional === true
       ? undefined
-      : `it is unknown whether ${path} (${key}) is there (${result?.why ?? 'it was added to the config after the last check'})`;
+      : `cannot tell whether ${path} (${key}) exists on that node (${result?.why ?? 'it was added to the config after the last check'})`;
   const file = result.value;
   // A block device path refers to a different physical disk on each node. Loop devices are exempt, because they hold no data themselves.
   if (kind === 'system' && file.kind === 'disk' && !/^\/dev\/loop/.test(path)) return `${path} (${key}) is a different disk there`;

@@ -226,7 +226,7 @@ function findMappingObstacles(guest: GuestFacts, target: string, cluster: Cluste
     return [`the resource mappings are unknown (${mappings?.known === false ? mappings.why : 'they were not read'})`];
   return mapped
     .filter((device) => findMapping(device, cluster)?.nodes.includes(target) !== true)
-    .map(({ key, mapping }) => `${key} is mapped as ${mapping}, which that node does not have`);
+    .map(({ key, mapping }) => `${key} uses the resource mapping ${mapping}, which is not defined for that node`);
 }
 
 /**
@@ -315,8 +315,10 @@ function findLinkedCloneObstacles(volumes: readonly GuestVolume[], { node }: Gue
  */
 function findCpuCountObstacles({ processors, boundFrom = 0 }: HostRequirements, { processors: onTarget }: NodeFacts): readonly string[] {
   if (processors === undefined || onTarget === undefined) return [];
-  if (processors > onTarget) return [`it has ${processors} vCPUs, but that node has only ${onTarget}`];
-  return boundFrom >= onTarget ? [`its CPU affinity starts at CPU ${boundFrom}, but that node has only ${onTarget}`] : [];
+  if (processors > onTarget) return [`it has ${processors} vCPUs, but that node has only ${onTarget} CPUs`];
+  return boundFrom >= onTarget
+    ? [`its CPU affinity starts at CPU ${boundFrom}, but that node has only ${onTarget} CPUs (numbered from 0)`]
+    : [];
 }
 
 function findPlatformObstacles(requirements: HostRequirements, from: HostFacts | undefined, to: HostFacts | undefined): readonly string[] {

@@ -147,7 +147,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   rebalance: {
     name: () => 'HA rebalancing',
-    text: ({ crs }) => `automatic HA rebalancing is disabled (crs was ${crs})`,
+    text: ({ crs }) => `automatic HA rebalancing is disabled (the datacenter option crs was ${crs})`,
     byHand: ({ crs }) => `pvesh set /cluster/options --crs ${crs}`,
   },
   'kernel-trial': {
@@ -157,7 +157,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   guard: {
     name: ({ node }) => `reboot alert on ${node}`,
-    text: ({ node, awaited }) => `${node} sends an alert if ${awaited} does not come back`,
+    text: ({ node, awaited }) => `a timer on ${node} will send an alert if ${awaited} does not come back from its reboot`,
     byHand: ({ node, unit, told }) => `on ${node}: systemctl stop ${unit}.timer${told === true ? `; rm -f /run/${unit}` : ''}`,
   },
   'guest-moved': {
@@ -165,7 +165,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ title, home, to, askedAtMs }) =>
       askedAtMs === undefined
         ? `${title} is away from ${home}, on ${to}`
-        : `${title} is away from ${home}; it was asked to shut down on ${to}, and may still do so`,
+        : `${title} has not been moved back to ${home}; it was asked to shut down on ${to}, and may still do so`,
     byHand: ({ guest, vmid, home, to, askedAtMs }) =>
       askedAtMs === undefined
         ? `on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home} ${guest === 'lxc' ? '--restart 1' : '--online 1'}`

@@ -36,7 +36,7 @@ export function formatGuestUpdateTable(guests: readonly GuestListRow[], options:
   const unconfigured = guests.filter(({ named, why }) => !named && why === undefined);
   return [
     ...formatTable(columns, rows, width),
-    ...(staleLists.length === 0 ? [] : ['', 'These may have more updates than are shown:', ...staleLists]),
+    ...(staleLists.length === 0 ? [] : ['', 'These machines may have more updates than are shown:', ...staleLists]),
     ...(unpatchable.length === 0 ? [] : ['', 'These cannot be patched yet:', ...unpatchable]),
     ...formatConfigSnippet('patch', ['guests:', '  patch:'], unconfigured.map(formatGuestConfigLine), options),
     '',

@@ -164,7 +164,7 @@ function listNodeFacts(
     ),
     ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'same reason as above' : reasons}`]),
     ...describeRebootMethod(nodePlan, stats),
-    ...(cephDaemons.length === 0 ? [] : [`Ceph restarts after the last node: ${formatCephDaemons(cephDaemons)}`]),
+    ...(cephDaemons.length === 0 ? [] : [`Ceph daemons to restart once all nodes are patched: ${formatCephDaemons(cephDaemons)}`]),
     ...(nodePlan.note === undefined ? [] : [nodePlan.note]),
   ];
 }

@@ -144,7 +144,7 @@ export interface PlannedNodeUpdate {
  */
 export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: readonly RunState[] = []): RunReport {
   const state = replayJournalEntries(entries);
-  if (state === undefined) throw new Error('cannot build a report from an empty journal');
+  if (state === undefined) throw new Error('cannot build a report, because no events were recorded for this run');
   const spans = buildRunTimeSpans(entries);
   const guests = buildGuestHistories(state, entries);
   const nodes = buildMachineStatusRows(state).map((row) => buildNodeReport(state, row, spans.steps, earlierRuns));

@@ -171,7 +171,7 @@ function buildCvesSection(results: readonly MachineCveResult[]): ReportSection {
     title: 'CVEs',
     tables: [
       {
-        caption: 'The CVEs that the installed updates name, by machine',
+        caption: 'CVEs listed in the changelogs of the installed updates, by machine',
         columns: [{ title: 'Machine' }, { title: 'State' }, { title: 'CVEs', kind: 'long' }],
         rows: results.flatMap(({ machine, running, awaitingRestart }) => [
           ...buildRow(machine, { text: 'waiting for a restart', as: 'warn' }, awaitingRestart),
@@ -287,7 +287,11 @@ function buildAcceptedSection(accepted: NonNullable<RunReport['accepted']>): Rep
     `${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}`,
   ]);
   const columns: ReportTable['columns'] = [{ title: 'Id' }, { title: 'Finding', kind: 'long' }, { title: 'Accepted' }];
-  return { id: 'accepted', title: 'Accepted findings', tables: [{ caption: 'Findings that were accepted for this run', columns, rows }] };
+  return {
+    id: 'accepted',
+    title: 'Accepted findings',
+    tables: [{ caption: 'Problems that an administrator accepted so that this run could proceed', columns, rows }],
+  };
 }
 
 function buildFindingsSection({ findings, warnings }: RunReport): ReportSection {

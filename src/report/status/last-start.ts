@@ -16,8 +16,8 @@ export interface LastStartAttempt {
 export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
   const when = formatDateTime(atMs);
   const headline = {
-    waiting: `The timer fired on ${when} and is waiting for these problems to clear (to stop waiting: proxroll cancel):`,
-    interrupted: `The timer fired on ${when}, but the service stopped while waiting for these problems to clear (to start now: proxroll run):`,
+    waiting: `The run scheduled for ${when} is waiting for these problems to clear (to stop waiting: proxroll cancel):`,
+    interrupted: `The run scheduled for ${when} did not start, because the service stopped while waiting for these problems to clear (to start now: proxroll run):`,
     refused: `The start ${trigger === 'timer' ? 'by the timer ' : ''}on ${when} was refused:`,
   }[state];
   const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [

@@ -189,7 +189,7 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
       (stage !== undefined || done?.rebooted === true || (done?.packages ?? 0) + (done?.restartedCephDaemons ?? 0) > 0),
   );
   const getVerb = (row: MachineStatusRow) => {
-    if (row.done?.hasOutdatedCeph === true) return 'partly patched (Ceph runs old code)';
+    if (row.done?.hasOutdatedCeph === true) return 'partly patched (Ceph still runs the old version)';
     if (row.done !== undefined && ranOnlyUpdateCommand(row.done)) return 'checked after the update command';
     return rebootOnly !== undefined && row.done?.rebooted === true && row.stage === undefined ? 'rebooted' : getStageWording(row)[1];
   };

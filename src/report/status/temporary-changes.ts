@@ -32,7 +32,7 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
   const on = move === undefined ? home : getNodeAfterMove(move);
   if (move !== undefined && hasIgnoredShutdown(move))
     return {
-      what: `${title} of ${home} runs on ${on}: it ignored the shutdown request`,
+      what: `${title} from ${home} ignored the shutdown request and is still running on ${on}`,
       byHand:
         change.kind === 'ha-stopped'
           ? defaults.byHand

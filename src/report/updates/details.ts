@@ -79,11 +79,13 @@ export function formatCveSearch({ cve, matches, incomplete, notEnrolled }: CveSe
   }));
   const caveats = [
     'A machine that is not listed may still be affected, because changelogs name only some CVEs, and only those that have a fix.',
-    ...(incomplete.length === 0 ? [] : [`Data or changelogs are missing for ${formatShortList(incomplete)}.`]),
+    ...(incomplete.length === 0
+      ? []
+      : [`The result may be incomplete: update data or changelogs are missing for ${formatShortList(incomplete)}.`]),
     ...(notEnrolled === 0 ? [] : [`Not searched: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`]),
   ];
   return [
-    ...(rows.length === 0 ? [`No pending or recently installed update names ${cve}.`] : formatTable(columns, rows, width)),
+    ...(rows.length === 0 ? [`No pending or recently installed update mentions ${cve}.`] : formatTable(columns, rows, width)),
     '',
     ...caveats.flatMap((sentence) => wrapWithIndent('', sentence, width)),
     '',

@@ -120,7 +120,7 @@ function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnown
       'kept back by apt',
       reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),
     ),
-    ...(leftOut === 0 ? [] : [`the upgrade setting leaves out ${pluralize(leftOut, 'update')}`]),
+    ...(leftOut === 0 ? [] : [`the "upgrade" setting excludes ${pluralize(leftOut, 'update')}`]),
     ...(skipReason === undefined ? [] : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),
   ];
 }

@@ -218,7 +218,7 @@ export const certificatesStage: MachinePatchStage = {
     const next = reason.next;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
-      return { steps: [deleteKeys], undone: `clients still receive the same certificate; next: ${next}` };
+      return { steps: [deleteKeys], undone: `the certificate that clients receive was not changed; next: ${next}` };
     return {
       steps: [buildStep(certificate, 'back', 'the new certificate does not work'), deleteKeys],
       undone: `the previous certificate was restored; next: ${next}`,

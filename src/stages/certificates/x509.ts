@@ -134,7 +134,7 @@ export function findCertificateProblems(
 ): readonly string[] {
   const chain = parseCertificateChain(certificate);
   const [leaf] = chain ?? [];
-  if (leaf === undefined) return ['the output contains no complete PEM certificate'];
+  if (leaf === undefined) return ['the CA returned no complete PEM certificate'];
   const roots = parseCertificateChain(root);
   const x509 = new X509Certificate(leaf.pem);
   const missing = names.filter((name) => !isCertificateValidForName(leaf, name));
@@ -223,7 +223,7 @@ export function getCertificateRenewalReason(
   const remainingMs = installed.validUntilMs - nowMs;
   if (remainingMs <= 0) return `the certificate expired on ${formatIsoDay(installed.validUntilMs)}`;
   return remainingMs * 3 <= installed.validUntilMs - installed.validFromMs
-    ? `the current one expires in ${formatCertificateTimeLeft(remainingMs)}`
+    ? `the current certificate expires in ${formatCertificateTimeLeft(remainingMs)}`
     : undefined;
 }
 

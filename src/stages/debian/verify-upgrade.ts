@@ -83,7 +83,7 @@ export async function verifyUpgrade(
     const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
-      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
+      seen: `dpkg on ${node} was interrupted while processing ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
       next: formatInterruptionAdvice(node),
       again: true,
     };

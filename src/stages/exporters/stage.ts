@@ -101,7 +101,11 @@ async function discoverExporter(
       return { why: `it runs ${appliance}, which manages its own packages`, lift: 'use its built-in monitoring instead' };
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
-    if (held !== 'none') return { why: `the machine is on hold because ${held.path} exists`, lift: 'remove that file to release the hold' };
+    if (held !== 'none')
+      return {
+        why: `the machine is on hold because ${held.path} exists`,
+        lift: 'remove that file to let proxroll change the machine again',
+      };
     const setup = toExporterInstallationState(rest);
     if (!setup.known) return { why: setup.why };
     const flags = getDesiredExporterFlags(kind, exporterHost.host.own, config, setup.value);

@@ -234,7 +234,7 @@ async function planStage(
  */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
-    why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but ${by} also claims that address`,
+    why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
     lift: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }

@@ -68,7 +68,7 @@ export function findMachineDependents(
     sharedServices: [
       ...(machine.isDnsServer ? ['it is a DNS server'] : []),
       ...listStoragesServedByMachine(machine, cluster).map((storage) => `it serves storage ${storage}`),
-      ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), machine)) ? ['it is the apt proxy of other machines'] : []),
+      ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), machine)) ? ['other machines use it as their apt proxy'] : []),
       ...(Object.values(receivers).some((receiver) => hostRefersToMachine(getReceiverHost(receiver), machine))
         ? ['notifications are sent through it']
         : []),

@@ -259,7 +259,7 @@ function findSkipReason(
     const words = formatHoldSummary(held.text);
     return {
       why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
-      lift: 'remove that file to release the hold',
+      lift: 'remove that file to let proxroll patch the machine again',
     };
   }
   if (audit !== '')
@@ -292,7 +292,7 @@ function findApplianceMismatch(wanted: ApplianceProduct | undefined, detected: s
   if (wanted?.name === detected) return undefined;
   if (wanted !== undefined)
     return {
-      why: `it is ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
+      why: `the machine was detected as ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
       lift: 'correct the kind setting for this machine in the machines section of the configuration',
     };
   const [kind] = Object.entries(applianceProductsByMachineKind).find(([, product]) => product.name === detected) ?? [];

@@ -173,7 +173,7 @@ export function planMachinePatching(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
-    ...(updateCommand === undefined ? [] : ['what the update command changes is not known beforehand']),
+    ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
     ...(pending.skipped === undefined ? [] : [formatSkippedUpdates(pending.skipped)]),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),

@@ -67,7 +67,7 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
   const withUpdates = rows.filter(({ row, lastKnownCounts }) => row.enrolled && (lastKnownCounts?.pending ?? 0) > 0).length;
   const securityDetails = [
     ...(securitySinceMs === undefined ? [] : [`oldest: ${formatRoughDuration(nowMs - securitySinceMs)}`]),
-    ...(unclassified === 0 ? [] : [`${unclassified} more not classified by the vendor`]),
+    ...(unclassified === 0 ? [] : [`${unclassified} more may be security updates (the vendor does not say)`]),
   ];
   return renderTiles('figures', [
     {
@@ -93,7 +93,7 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
     {
       label: 'No current data',
       value: String(totals.unknown),
-      detail: totals.unknown === 0 ? '' : 'so the totals may be too low',
+      detail: totals.unknown === 0 ? '' : 'the totals may miss updates on these machines',
       tone: totals.unknown > 0 ? 'warn' : undefined,
       href: buildTableUrl({ show: 'unknown' }),
     },

@@ -49,7 +49,7 @@ function renderRequest(data: WebUiViewData): SafeHtml {
   if (action === 'check' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
   return renderNote(
     'bad',
-    'The service ended without starting a run',
+    'The proxroll service exited without starting a run',
     'For the reason, run this on the node: journalctl -u proxroll',
     origin,
   );

@@ -137,7 +137,7 @@ test('cuts off endless output from a VM on its node, and runs the next command',
     clock,
   );
   const flood = counted.runAll(vm, [reads('sh', '-c', 'yes | head -c 9000000')]);
-  await assert.rejects(flood, { kind: 'no-answer', detail: "the output exceeded the guest agent's limit" });
+  await assert.rejects(flood, { kind: 'no-answer', detail: 'the command printed more output than the QEMU guest agent can return' });
   assert.ok(received < 1000, `${received} characters`);
   try {
     leftByAgent = 'x'.repeat(15_000_000);

@@ -160,7 +160,10 @@ test('plans, starts and executes a run as the user who pressed the button', asyn
     refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })),
     'the run has paused again since you loaded the page',
   );
-  assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'the run is not active: it is paused or was interrupted');
+  assert.equal(
+    refusal(await service.wishes({ wish: 'pause', run })),
+    'the run cannot be paused, because it is already paused or was interrupted',
+  );
   assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
     said: 'The run continues',
   });

@@ -78,7 +78,10 @@ test('notes that nodes and guests were not checked when not run on a node', asyn
   const { exit, lines } = await checked(named, {});
   assert.equal(exit, 0);
   assert.equal(lines[0], 'The configuration is valid:');
-  assert.equal(lines.at(-1), `${configFile} refers to nodes, guests or tags: run this command as root on a node to check that they exist`);
+  assert.equal(
+    lines.at(-1),
+    `${configFile} names nodes, guests or tags that could not be checked here; to check that they exist, run this command as root on a node`,
+  );
 });
 
 test('reports no unknown names when the node has no cluster information', async () => {

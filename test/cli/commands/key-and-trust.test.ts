@@ -62,7 +62,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     assert.equal(exit, 2);
     assert.match(
       err.replaceAll(/\s+/g, ' '),
-      /compare its host key first.*ssh_host_ed25519_key\.pub.*proxroll trust 120 --fingerprint SHA256:/,
+      /you must first verify the fingerprint of its host key.*ssh_host_ed25519_key\.pub.*proxroll trust 120 --fingerprint SHA256:/,
     );
     assert.match((await proxroll(['trust', 'web'], { interactive: true, answer: '' })).err, /not trusted/);
     const other = await proxroll(['trust', 'web', '--fingerprint', 'SHA256:another']);

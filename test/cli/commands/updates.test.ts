@@ -227,11 +227,11 @@ test('refuses an unknown name and a malformed CVE id', async () => {
   await program.calls(['updates', '--refresh']);
   const unknownName = await program.calls(['updates', 'nas']);
   assert.equal(unknownName.exit, Exit.usage);
-  assert.match(unknownName.err, /the inventory has no node, guest or machine named nas/);
+  assert.match(unknownName.err, /the last check for updates found no node, guest or machine named nas/);
   assert.equal((await program.calls(['updates', '--cve', '2024-3094'])).exit, Exit.usage);
   assert.match(
     await readOutput(program, 'updates', '--cve', 'cve-2024-3094'),
-    /^No pending or recently installed update names CVE-2024-3094\./,
+    /^No pending or recently installed update mentions CVE-2024-3094\./,
   );
 });
 

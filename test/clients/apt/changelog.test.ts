@@ -77,7 +77,7 @@ const cases: readonly (readonly [string, Setup, unknown])[] = [
   [
     'stops reading a changelog that expands to a huge size',
     { files: { 'changelog.Debian.gz': gzipSync(entry('1:2.0-1', 'filler\n'.repeat(2_000_000))) } },
-    failure('the new changelog entries are larger than 3 MiB', false),
+    failure('the new changelog entries are too large to read (over 3 MiB)', false),
   ],
 ];
 for (const [title, setup, expected] of cases) test(title, (context) => assert.deepEqual(fetchChangelog(context, setup), expected));

@@ -161,7 +161,7 @@ const rejected: readonly (readonly [plain: string, other: string, problem: strin
   [
     '[systemctl, reload, nginx]',
     '/opt/my app/reload now',
-    'certificates.web.files.reload must be a list of words, because the spaces are ambiguous: [/opt/my, app/reload, now]',
+    'certificates.web.files.reload must be a list of words, because it is unclear which spaces belong to the path of the program: [/opt/my, app/reload, now]',
   ],
   [
     '[systemctl, reload, nginx]',

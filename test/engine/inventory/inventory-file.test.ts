@@ -34,7 +34,7 @@ for (const [damage, content, why] of [
   ['not an object', '[]', 'its content is invalid'],
   ['of another version', text.replace('"version":1', '"version":2'), 'version is invalid'],
   ['dated beyond the calendar', text.replace(/"readAtMs":\d+/, '"readAtMs":1e99'), 'rows.0.reading.readAtMs is invalid'],
-  ['missing an update', text.replace('"updates":[0]', '"updates":[1]'), 'part of its list of updates is missing'],
+  ['missing an update', text.replace('"updates":[0]', '"updates":[1]'), 'the saved list of pending updates is incomplete'],
   ['too large', text.padEnd(33 * 1024 ** 2), 'it is larger than 32 MiB'],
 ] as const)
   test(`a file that is ${damage} is unknown`, async () => {

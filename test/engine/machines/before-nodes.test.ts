@@ -86,22 +86,22 @@ test('names the guest that restarts twice for the others', () => {
     [
       'it gets the agent; restarts twice: first to test its update before other guests get it, and again when its node reboots',
       'patched before the nodes, because patching its node restarts it anyway',
-      'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
+      'patched before the nodes; only the HA manager restarts this guest, so proxroll checks after the nodes are patched whether it was restarted',
     ],
   );
 });
 
 const withSnapshot = 'look snapshot upgrade restart prove';
 const exceptions: readonly (readonly [because: string, machine: PlannedMachine, method: EvacuationMethod])[] = [
-  ['others need it', container(120, [], restarting, { alone: true }), 'shutdown'],
+  ['other machines depend on it, so it is patched on its own', container(120, [], restarting, { alone: true }), 'shutdown'],
   [
     'an automatic rollback is only possible shortly after the snapshot',
     container(120, [], withSnapshot, { mayRollBack: true }),
     'shutdown',
   ],
-  ['its snapshot could prevent its migration', container(120, [], withSnapshot), 'restart-migration'],
+  ['the snapshot taken for its upgrade could keep it from migrating off its node', container(120, [], withSnapshot), 'restart-migration'],
   [
-    'it is unavailable to clients from its upgrade until its restart',
+    'it would otherwise be unavailable to clients from its upgrade until its node reboots',
     container(120, [], 'look close upgrade restart open prove'),
     'shutdown',
   ],

@@ -44,13 +44,13 @@ const cases: readonly (readonly [title: string, text: string, since: string | un
     'rejects a truncated entry',
     `${entry('a', '3', 'x')}a (2) trixie; urgency=low\n\n  * CVE-20`,
     '1',
-    'the changelog ends in the middle of an entry',
+    'the package changelog is truncated',
   ],
   [
     'rejects new entries that reach the size limit',
     entry('a', '2', 'x'.repeat(3 << 20)),
     '1',
-    'the new changelog entries are larger than 3 MiB',
+    'the new changelog entries are too large to read (over 3 MiB)',
   ],
   [
     'accepts a huge changelog with short new entries',
@@ -62,7 +62,7 @@ const cases: readonly (readonly [title: string, text: string, since: string | un
     'rejects an absurd number of ids',
     entry('a', '2', Array.from({ length: 10_001 }, (_, index) => `CVE-2026-${10_000 + index}`).join(' ')),
     '1',
-    'the changelog names more than 10000 CVEs',
+    'the changelog lists too many CVEs to process (more than 10000)',
   ],
 ];
 for (const [title, text, since, expected] of cases) test(title, () => assert.deepEqual(readCves(text, since), expected));

@@ -124,7 +124,7 @@ const judged: readonly [obligation: string, guest: GuestFacts, method: Evacuatio
       guest(101, gpu),
       'restart-elsewhere',
       gpuOn(['pve1', 'pve3']),
-      /mapped as gpu, which that node does not have/,
+      /uses the resource mapping gpu, which is not defined for that node/,
     ],
     ['a raw device holds a VM that is down too', guest(101, { configFacts: { pinnedBy: ['usb0'] } }), 'restart-elsewhere', usual, /usb0/],
     ['encrypted memory holds a running VM', guest(101, { configFacts: { pinnedBy: ['amd-sev'] } }), 'live-migration', usual, /amd-sev/],

@@ -53,12 +53,12 @@ const rows: readonly (readonly [
     where({ '/dev/fuse': unknownValue('stat hangs'), '/dev/ttyUSB0': unknownValue('stat hangs') }),
     /unknown.*stat hangs/,
   ],
-  ['nor one that nobody has asked, as its config is new', ct(device('/dev/fuse')), on({}), /unknown whether \/dev\/fuse/],
+  ['nor one that nobody has asked, as its config is new', ct(device('/dev/fuse')), on({}), /cannot tell whether \/dev\/fuse/],
   [
     'data of its node holds a container, whatever lies under that name elsewhere',
     ct({ key: 'lxc.mount.entry', path: '/srv/data', kind: 'data' }),
     on({ '/srv/data': 'folder' }),
-    /mounts \/srv\/data of its node/,
+    /mounts the host path \/srv\/data \(\S+\), which is local to its node/,
   ],
   ['data on a share that the target has too holds none', ct({ key: 'lxc.mount.entry', path: '/mnt/pve/nfs/media', kind: 'data' }), on({})],
   [
@@ -70,13 +70,13 @@ const rows: readonly (readonly [
     'a disk of its node that is mounted below the name of a storage is data of its node',
     ct({ key: 'lxc.mount.entry', path: '/mnt/pve/disk2/media', kind: 'data' }),
     on({ '/mnt/pve/disk2/media': 'folder' }),
-    /mounts \/mnt\/pve\/disk2\/media of its node/,
+    /mounts the host path \/mnt\/pve\/disk2\/media \(\S+\), which is local to its node/,
   ],
   [
     'data that it calls optional and has hold it too: it would begin anew without them',
     ct({ key: 'lxc.mount.entry', path: '/srv/data', kind: 'data', optional: true }),
     on({ '/srv/data': 'folder' }),
-    /mounts \/srv\/data/,
+    /mounts the host path \/srv\/data/,
   ],
   [
     'data that it calls optional and does not have hold nothing',
@@ -101,7 +101,7 @@ const rows: readonly (readonly [
         storage(name, 'nas', { shared: true, available: name === 'pve1' }),
       ]),
     }),
-    /storage nas with its nas:snippets\/hook.sh \(hookscript\) is not available on that node/,
+    /storage nas, which holds nas:snippets\/hook.sh \(hookscript\), is not available on that node/,
   ],
   [
     'texts for cloud-init are nothing to a VM that runs on',
@@ -126,7 +126,7 @@ const rows: readonly (readonly [
     'one with more may not',
     vm({ processors: 9 }),
     clusterState({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
-    /it has 9 vCPUs, but that node has only 8/,
+    /it has 9 vCPUs, but that node has only 8 CPUs/,
   ],
   [
     'nor one that is bound to processors which are not there',

@@ -90,9 +90,9 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
   [
     'that is damaged',
     [{ certificate: certificate.replace('MII', 'MXX'), publicKey }, expected],
-    ['the output contains no complete PEM certificate'],
+    ['the CA returned no complete PEM certificate'],
   ],
-  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['the output contains no complete PEM certificate']],
+  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['the CA returned no complete PEM certificate']],
   [
     'whose authority is damaged',
     [
@@ -120,7 +120,7 @@ test('renews a certificate when a third of its lifetime is left, and not before'
   const [own] = parseCertificateChain(certificate) ?? [];
   const lifeMs = life.untilMs - life.fromMs;
   assert.equal(getCertificateRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
-  assert.equal(getCertificateRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current one expires in 132 days');
+  assert.equal(getCertificateRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current certificate expires in 132 days');
   assert.equal(getCertificateRenewalReason(own, names, life.untilMs), 'the certificate expired on 2028-01-09');
   assert.equal(getCertificateRenewalReason(own, ['web.example.org'], nowMs), 'the certificate is not valid for web.example.org');
   assert.equal(getCertificateRenewalReason(undefined, names, nowMs), 'none is installed yet');

@@ -19,7 +19,7 @@ test("derives a machine's dependents from the configuration", () => {
     'it is a DNS server',
   ]);
   assert.deepEqual(findMachineDependents(place, nobody, ['', 'http://192.0.2.5:3142'], { receivers }).sharedServices, [
-    'it is the apt proxy of other machines',
+    'other machines use it as their apt proxy',
   ]);
   assert.deepEqual(findMachineDependents(place, nobody, ['http://192.0.2.50:3142'], { receivers }).sharedServices, []);
   const ntfy = configSchema.parse({ receivers: { phone: { kind: 'ntfy', server: 'https://nas.example.org', topic: 'x' } } });

@@ -28,7 +28,7 @@ test('plans the update command between the snapshot and the verification, also w
 test('shows the command without its secrets, and says that its effect is unknown', () => {
   const plan = planMachine('cd /opt/wiki\nTOKEN=abc123 ./update\n');
   assert.deepEqual(plan.gets, ['update command (cd /opt/wiki; TOKEN=[secret] ./update)']);
-  assert.equal(plan.note, 'what the update command changes is not known beforehand');
+  assert.equal(plan.note, 'the plan cannot show what the configured update command will change');
   assert.doesNotMatch(JSON.stringify(plan), /abc123/);
 });
 

@@ -85,7 +85,7 @@ export async function readClusterMembers(hostShell: HostShell): Promise<ClusterM
     configVersion: file.version,
     quorate: false,
     nodes: withLocalNode(file.nodes, ownNode).map(({ name, nodeId }) => ({ name, nodeId, online: name === ownNode })),
-    noContactReason: `${path} lists ${names}, but /etc/pve/.members lists no nodes: pve-cluster has not reached corosync since it started`,
+    noContactReason: `${path} lists ${names}, but /etc/pve/.members lists no nodes: the pve-cluster service has not been able to connect to corosync since the service started`,
   };
 }
 

@@ -236,7 +236,7 @@ export class ProxyManagerClient {
       }
       throw this.#toError(response, message, request);
     }
-    throw new Error('unreachable: the last attempt returns or throws');
+    throw new Error('internal error: the request to Nginx Proxy Manager ended without a result');
   }
 
   async #logIn(): Promise<string> {

@@ -60,7 +60,7 @@ export async function openProxyManagerTarget(
     }
     if (guestShell === undefined || settings.container === undefined)
       throw new CertificateTargetError(
-        'nginx cannot be reloaded through the API: the certificate is used only by 404 hosts, and saving such a host would remove its certificate',
+        'nginx cannot be reloaded through the API: only "404 Hosts" in Nginx Proxy Manager use the certificate, and saving one to trigger a reload would remove its certificate',
         'set npm.container to the container that runs nginx',
       );
     await reloadNginxInContainer(guestShell, settings.container);
@@ -132,7 +132,7 @@ export function findProxyManagerCertificate(
     const listed = candidates.map((candidate) => `${candidate.id} (${candidate.name})`).join(', ');
     throw new CertificateTargetError(
       `several certificates in Nginx Proxy Manager match: ${listed}`,
-      'set npm.certificate to the ID of the right one',
+      'set npm.certificate to the ID of the certificate that proxroll should renew',
     );
   }
   if (configured !== undefined && one === undefined)

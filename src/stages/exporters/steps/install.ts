@@ -109,7 +109,7 @@ export const installExporterHandler: MachineStepHandler = {
   },
   onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
-    (node) => `${node} was not installed in time`,
+    (node) => `the installation of ${node} did not finish in time`,
     'check what apt is doing on that machine, then: proxroll run --stage exporters',
   ),
 };
@@ -131,7 +131,7 @@ function mayRepair(audit: string, { kind }: ExporterWithHostShell['id'], wasDpkg
 
 function createUnfinishedPackagesPause({ on }: ExporterWithHostShell['id'], audit: string): PauseError {
   return new PauseError('upgrade.failed', {
-    what: `the exporter was not installed, because dpkg on ${on} has unfinished packages`,
+    what: `the exporter was not installed, because dpkg on ${on} has partially installed packages`,
     seen: formatDpkgAudit(audit),
     next: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
   });

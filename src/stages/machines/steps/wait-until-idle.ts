@@ -12,7 +12,7 @@ import { readGuestBackupActivity, type GuestBackupActivity } from '../served-sto
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
 
 const idleIntervalMs = 60_000;
-const idleOnceMessage = 'the server is idle; checking again in a minute';
+const idleOnceMessage = 'the server is idle; waiting a minute to confirm that it stays idle';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {

@@ -37,9 +37,9 @@ export function decideGuestRollback(
 const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
   'not-enabled': 'snapshot: true is not set for this guest',
   'ha-managed': 'the guest is managed by HA',
-  'foreign-snapshot': 'its snapshot is from an earlier run',
+  'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
   'other-cause': 'the upgrade did not cause the failure',
-  'age-unknown': 'the age of its snapshot is unknown',
+  'age-unknown': 'the age of the snapshot is unknown, so a rollback might discard too much data',
   'too-old': `a rollback would discard more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of data`,
 };
 

@@ -31,7 +31,7 @@ export async function refreshMachineConnectionTarget(step: MachineStep, context:
   }
   const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid);
   if (location === undefined)
-    throw createMachineGonePause(title, 'no node has a configuration for this guest', 'remove it from the configuration');
+    throw createMachineGonePause(title, 'the guest does not exist on any node of the cluster', 'remove it from the configuration');
   context.hosts.registerMachine(title, { through: { node: context.hosts.get(location.node), ...guest }, ...access });
 }
 
@@ -48,7 +48,7 @@ export function getShellOnNodeHostingGuest(
   context: RunContext,
 ): { readonly hostShell: HostShell; readonly guest: Omit<GuestExecRoute, 'node'> } {
   const { through } = context.hosts.get(title);
-  if (through === undefined) throw new Error(`${title} has not been located yet`);
+  if (through === undefined) throw new Error(`the node that hosts ${title} has not been determined yet`);
   const { node: host, ...guest } = through;
   return { hostShell: { shell: context.runtime.ports.shell, host }, guest };
 }

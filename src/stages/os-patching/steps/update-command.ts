@@ -61,7 +61,7 @@ export const runUpdateCommandHandler = defineMachineStep(
     pollMs: 2000,
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
-      (node) => `the update command of ${node} has no result`,
+      (node) => `the update command of ${node} did not report success or failure in time`,
       `check ${updateJobsFolder} on the machine, then: proxroll run`,
     ),
   },

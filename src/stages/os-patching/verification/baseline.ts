@@ -164,7 +164,7 @@ const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnD
 
 async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
-  const what = `the following did not come back, but are not configured to start at boot: ${gone.join('; ')}`;
+  const what = `some services or mounts did not come back after patching, but are not configured to start at boot: ${gone.join('; ')}`;
   await context.record({ type: 'warned', subject: node, what, next: 'start them by hand if you need them' });
 }
 

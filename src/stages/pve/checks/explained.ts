@@ -20,7 +20,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   lock: {
     means: 'Another run is in progress in this cluster.',
     fix: 'Run `proxroll status` on the node named in the finding. Wait for that run to finish, or cancel it with `proxroll cancel`.',
-    more: 'A lock that is no longer renewed expires after two minutes.',
+    more: 'A run keeps renewing its cluster lock. If it stops doing so, the lock expires after two minutes.',
   },
   window: {
     means: 'No maintenance window (`windows`) is open, or the node would not finish before the window closes.',
@@ -34,7 +34,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   online: {
     means: 'A node is offline. No other node is patched until it is back, unless it is listed in `excluded_nodes`.',
     fix: 'Start the node. If it is meant to be off, add it to `excluded_nodes`. If it is permanently gone, remove it with `pvecm delnode NODE`.',
-    more: 'The other nodes must keep quorum during each reboot without its vote. An excluded node still blocks the run if it responds over SSH, if the run has moved guests to it, or if the expected votes were lowered with `pvecm expected`.',
+    more: 'The other nodes must keep quorum during each reboot without the vote of the offline node. An excluded node still blocks the run if it responds over SSH, if the run has moved guests to it, or if the expected votes were lowered with `pvecm expected`.',
   },
   'corosync-config': {
     means:
@@ -54,12 +54,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   versions: {
     means: 'The nodes run different major releases of Proxmox VE, or a release older than 8.',
     fix: 'Finish the upgrade to the new release first.',
-    more: 'Different versions of the same release are only informational.',
+    more: 'Different versions within the same major release are reported, but do not block the run.',
   },
   clocks: {
     means: 'The clocks of two nodes differ by more than `limits.clock_offset_ms`. The HA manager and Ceph need synchronised clocks.',
     fix: 'Check the time offset with `chronyc tracking`, and correct the clock with `chronyc makestep`.',
-    more: 'A clock that may not be synchronised only causes a warning.',
+    more: 'If time synchronisation cannot be confirmed on a node, that causes a warning but does not block the run.',
   },
   ha: {
     means:
@@ -68,9 +68,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   ceph: {
     means:
-      'Ceph cannot spare a node, either right now or at all: an OSD is down, a flag or health code makes a restart unsafe, a pool has no spare copy, or the node runs a monitor, manager or metadata server that nothing can replace.',
+      'Ceph cannot safely run without one of the nodes, either for now or permanently: an OSD is down, a flag or health code makes a restart unsafe, a pool has no spare copy, or the node runs a monitor, manager or metadata server that nothing can replace.',
     fix: 'Fix what `ceph health detail` reports. If you know that a warning or error is harmless, add its code to `harmless_ceph_checks`. To install updates without any reboot or daemon restart, set `reboot: never`.',
-    more: 'A problem blocks only the work that it endangers, and is a warning otherwise. The run waits for rebalancing and recovery for up to `deadlines.drain`. Codes that do not affect a reboot are ignored, such as `RECENT_CRASH` or `PG_NOT_SCRUBBED`. The `AUTH_INSECURE_*` codes about old key types cause a warning; proxroll never rotates keys. Maintenance flags such as `noout` stay set and cause a warning, whereas `nodown` and `noup` block even if their health warning is muted.',
+    more: 'A Ceph problem blocks the run only if it makes a planned step unsafe; otherwise it is a warning. The run waits for rebalancing and recovery for up to `deadlines.drain`. Codes that do not affect a reboot are ignored, such as `RECENT_CRASH` or `PG_NOT_SCRUBBED`. The `AUTH_INSECURE_*` codes about old key types cause a warning; proxroll never rotates keys. Maintenance flags such as `noout` stay set and cause a warning, whereas `nodown` and `noup` block even if their health warning is muted.',
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
@@ -92,7 +92,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     means:
       'An alert in `alertmanager.wait_for` is firing, or Alertmanager cannot confirm that none is. Without `wait_for`, an unreachable Alertmanager is only a warning.',
     fix: 'Fix the cause of the alert, silence it in Alertmanager, or remove it from `alertmanager.wait_for`. If Alertmanager is unreachable, start it or correct `alertmanager`.',
-    more: 'Alertmanager forgets all alerts when it restarts, so its answer only counts once it has been running for three minutes.',
+    more: 'Alertmanager forgets all alerts when it restarts, so proxroll trusts its list of alerts only after it has been running for three minutes.',
   },
   proxlb: {
     means: "ProxLB or the HA manager's automatic rebalancing would move guests during the run.",
@@ -124,7 +124,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   'boot-loader': {
     means: 'The next kernel is missing from one of the EFI partitions that proxmox-boot-tool manages. The node may boot from any of them.',
     fix: 'Run `proxmox-boot-tool refresh` on that node. `proxmox-boot-tool status` shows the kernels on each partition.',
-    more: 'If a listed partition no longer exists because its disk was replaced, the finding is only informational.',
+    more: 'If proxmox-boot-tool still lists a partition of a disk that was replaced, that is reported but does not block the run.',
   },
   'next-boot': {
     means:
@@ -206,7 +206,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   backups: {
     means:
       'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set.',
-    fix: 'Create the backups with the commands shown in the finding. To patch the node without them for once, accept the finding with `--accept`; the guests themselves are still not patched.',
+    fix: 'Create the backups with the commands shown in the finding. To patch the node without backups this time, accept the finding with `--accept`; the guests themselves are still not patched.',
     more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected.",
   },
   'guest-state': {

@@ -131,7 +131,7 @@ function describeNodeObjections(
           case 'unavailable-resources':
             return [`the node has no device for the resource mapping of ${names.join(', ')}`];
           case 'blocking-ha-resources':
-            return [`HA rules forbid this target because of ${names.join(', ')}`];
+            return [`an HA affinity rule with ${names.join(', ')} keeps the guest off that node`];
           default:
             return [`${key}: ${names.join(', ')}`];
         }

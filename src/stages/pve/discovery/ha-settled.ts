@@ -71,7 +71,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   const haNode = ha.nodes[node];
   if (haNode !== undefined && (haNode.state !== 'online' || haNode.maintenanceRequested || haNode.lrmMode === 'maintenance'))
     return {
-      seen: `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`,
+      seen: `the HA manager reports ${node} as ${haNode.state}, and its local resource manager is in ${haNode.lrmMode} mode`,
       progress: [haNode.state, haNode.lrmMode],
       next: checkStatusAdvice,
       isPermanent: false,
@@ -123,7 +123,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
 export function explainWhyNotInHaMaintenance(ha: HaFacts, node: string): string | undefined {
   const haNode = ha.kind === 'used' ? ha.nodes[node] : undefined;
   if (haNode === undefined || (haNode.state === 'maintenance' && haNode.lrmMode === 'maintenance')) return undefined;
-  return `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`;
+  return `the HA manager reports ${node} as ${haNode.state}, and its local resource manager is in ${haNode.lrmMode} mode`;
 }
 
 /**
@@ -145,7 +145,7 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
 function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
   const locked = guests.find(({ lock }) => lock !== undefined);
   if (locked === undefined) return undefined;
-  return `make sure that no task is using it, then on ${locked.node}: ${formatUnlockCommand(locked)}; then: `;
+  return `make sure that no task is using the locked guest, then on ${locked.node}: ${formatUnlockCommand(locked)}; then: `;
 }
 
 function formatLock({ lock }: GuestFacts): string {

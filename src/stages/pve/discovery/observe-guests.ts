@@ -115,7 +115,7 @@ function buildReplicaFacts(
       return {
         job: id,
         target,
-        lastSyncS: state === undefined ? unknownValue(`pvesr does not list job ${id}`) : knownValue(state.lastSyncS),
+        lastSyncS: state === undefined ? unknownValue(`pvesr reports no status for replication job ${id}`) : knownValue(state.lastSyncS),
         ...(enabled ? {} : { switchedOff: true }),
         ...(state !== undefined && state.failCount > 0 ? { isFailing: true } : {}),
       };

@@ -43,7 +43,8 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
   const move = context.state().guests.at(-1);
-  if (move === undefined) throw new Error('the journaled guest operation is missing from the run state');
+  if (move === undefined)
+    throw new Error('internal error: the migration, shutdown or start of a guest was just recorded, but the record is missing');
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationSystemdUnit(move, context), buildOperationArgv(guest, how, to));
 }
 

@@ -31,7 +31,7 @@ export function getFirstGuestOperation(method: EvacuationMethod, guest: GuestFac
     case 'ha-stop':
     case 'leave':
     case 'block':
-      throw new Error(`the evacuation method ${method} has no guest operation`);
+      throw new Error(`internal error: cannot migrate or shut down a guest whose policy is "${method}"`);
     default:
       return method satisfies never;
   }

@@ -71,7 +71,8 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   // If proxroll cancelled the command, its log only mentions a signal, so the reason for the cancellation is reported instead.
   const cancelled = state.kind === 'succeeded' ? undefined : getMoveCancellationReason(unit, context);
   const why =
-    cancelled ?? (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `its systemd unit ${unit} has disappeared` : undefined);
+    cancelled ??
+    (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `the background job (${unit}) ended without a result` : undefined);
   const refusal = cancelled !== undefined ? 'cancelled' : state.kind === 'failed' ? classifyGuestCommandFailure(state.log) : 'other';
   const log = state.kind === 'failed' ? state.log : undefined;
   const location = await locateGuest(move, why, log, targetStatus, context);

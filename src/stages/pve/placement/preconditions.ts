@@ -94,7 +94,9 @@ function listDiskObjections(
   if (method !== 'disk-migration') {
     const firmware = guest.config.known ? guest.config.value.volumes.filter(isEfiDisk) : [];
     const unapproved = disks.flatMap(({ volume }) => (firmware.some((disk) => disk.volume === volume) ? [] : [volume]));
-    return unapproved.length === 0 ? images : [...images, `${unapproved.join(', ')} would be copied from local storage`];
+    return unapproved.length === 0
+      ? images
+      : [...images, `${unapproved.join(', ')} would be copied from local storage, which the policy for this guest does not allow`];
   }
   // A running VM migrates to its replica, so only the disks that are not replicated are copied.
   const unreplicated = new Set(listUnreplicatedDisks(guest, cluster).map(({ volume }) => volume));

@@ -194,7 +194,7 @@ export function planStepsToRepeatOnResume(
   const isInMaintenance = ha.known && ha.value.kind === 'used' && ha.value.nodes[name]?.maintenanceRequested === true;
   const why =
     wasPutInMaintenance && !isInMaintenance
-      ? 'its HA maintenance mode was disabled'
+      ? 'the node was taken out of HA maintenance mode, so guests may move back to it'
       : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
   const drainSteps = why === undefined ? [] : planDrainSteps(name, cluster, why);
   const hasNoout = ceph.known && ceph.value.kind === 'present' && hasNooutOnNode(ceph.value, name);
@@ -209,7 +209,7 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
   const remaining = listGuestsToEvacuate(cluster, name, config).filter(
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
-  if (remaining.length > 0) return 'guests are running on it again';
+  if (remaining.length > 0) return 'guests are running on the node again after it was drained';
   if (!isShutdownPending && listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests are using storage on this node again';
   const { uptimeS, services } = getHostFacts(cluster, name);

@@ -73,7 +73,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   if (isKexecOff.known && isKexecOff.value) return 'kexec is disabled (kernel.kexec_load_disabled)';
   if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be disabled';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
-    return 'the node boots with GRUB from EFI partitions that each have their own boot menu';
+    return 'quick boots are not supported on nodes where proxmox-boot-tool manages GRUB';
   const changed =
     changedSinceBoot?.known === true
       ? changedSinceBoot.value.filter((packageName) => !isUpdateActiveWithoutReboot(packageName, facts))

@@ -65,7 +65,7 @@ function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[]
     ...(rebootRequired.known && rebootRequired.value.length > 0 ? [describeRebootFlag(rebootRequired.value)] : []),
     ...changed
       .filter((name) => !omitted.includes(name) && !isUpdateActiveWithoutReboot(name, facts))
-      .map((name) => `${name} was installed after the last boot`),
+      .map((name) => `${name} was updated and needs a reboot to take effect`),
     ...listStaleLibraryReasons(facts),
   ];
 }

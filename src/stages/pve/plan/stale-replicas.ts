@@ -17,5 +17,7 @@ export function describeStaleReplicas(node: string, cluster: ClusterState, confi
   const guests = listActiveGuests(cluster, node)
     .filter(({ replicas }) => replicas?.known === true && replicas.value.some(needsSync))
     .filter((guest) => evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)));
-  return guests.length === 0 ? undefined : `stale replicas of ${formatShortList(guests.map(formatGuestTitle))} are synced first`;
+  return guests.length === 0
+    ? undefined
+    : `outdated replicas of ${formatShortList(guests.map(formatGuestTitle))} are synced before migration`;
 }

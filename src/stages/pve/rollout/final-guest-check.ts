@@ -219,7 +219,7 @@ function explainWrongNode(
 ): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return stays;
-  if (guest.ha !== undefined) return 'it is stopped on that node; check ha-manager status';
+  if (guest.ha !== undefined) return 'the HA-managed guest is stopped on that node; check ha-manager status';
   if (stopped.has(guest.vmid)) return 'the guest was stopped on that node by someone else, or shut itself down';
   const last = guests.filter(({ vmid }) => vmid === guest.vmid).at(-1);
   if (last === undefined) return 'someone else moved it';

@@ -176,7 +176,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
       id: buildRevertStepId(node, 'guard-off'),
       kind: 'guard-off',
       node,
-      why: 'the reboot alert is no longer needed',
+      why: 'the other nodes no longer need to watch for this node to come back from a reboot',
     })),
     ...nodes('osds-stopped').map((node): Step => ({ id: buildRevertStepId(node, 'start-osds'), kind: 'start-osds', node, why })),
     ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', node, why })),

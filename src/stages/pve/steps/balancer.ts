@@ -17,7 +17,9 @@ export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
   probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') {
       const crs = await readCrsSetting(context);
-      return isHaRebalanceEnabled(crs) ? { yes: false, seen: `the crs setting in datacenter.cfg is still ${crs ?? ''}` } : { yes: true };
+      return isHaRebalanceEnabled(crs)
+        ? { yes: false, seen: `HA rebalancing is still on in datacenter.cfg (crs: ${crs ?? ''})` }
+        : { yes: true };
     }
     return (await runQuery(getHostShell(context, node), isProxlbActiveQuery))
       ? { yes: false, seen: `ProxLB is still running on ${node}` }
@@ -83,7 +85,7 @@ async function verifyRebalancingRestored(
   const change = findRebalanceChange(context);
   if (change === undefined) return { yes: true };
   const crs = await readCrsSetting(context);
-  if (crs === change.during) return { yes: false, seen: `the crs setting in datacenter.cfg is still ${crs}` };
+  if (crs === change.during) return { yes: false, seen: `HA rebalancing is still off in datacenter.cfg (crs: ${crs})` };
   const changed =
     crs === change.crs ? undefined : `someone changed the crs setting to ${crs ?? 'an empty value'} during the run, so it was not restored`;
   if (changed !== undefined)

@@ -61,7 +61,7 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     await controlCephUnits(shell, 'restart', restarting);
   },
   probe: async (step, { outdated }, context) => {
-    if (outdated.length === 0) return { yes: true, detail: 'no process was running old code' };
+    if (outdated.length === 0) return { yes: true, detail: 'no Ceph daemon needed a restart' };
     const previous = context.perRun.healthyCephRestart;
     context.perRun.healthyCephRestart = undefined;
     const units = (await readUnits(step, context)).filter(({ daemon }) => outdated.includes(daemon.id));
@@ -148,6 +148,6 @@ function findPendingUnit(node: string, units: readonly InspectedUnit[]): StepPro
   if (isStopped(unit)) return { yes: false, seen: `${name} is not running`, next, again: true, afterMs: confirmationDelayMs };
   // If the unit is still active with its old process, systemd has not received the restart request.
   if (unit.state === 'active')
-    return { yes: false, seen: `${name} still runs its old process`, next, again: true, afterMs: confirmationDelayMs };
+    return { yes: false, seen: `${name} has not restarted yet`, next, again: true, afterMs: confirmationDelayMs };
   return { yes: false, seen: `${name} is ${unit.state}`, next };
 }

@@ -108,7 +108,9 @@ export const drainHandler: StepHandler<DrainStep> = {
     const remaining = pendingMaintenance === undefined ? await listGuestsBlockingDrain(step, observed, context) : [];
     const seen =
       pendingMaintenance ??
-      (listGuestsStoppedByNodeReboot(node, observed, context).length > 0 ? 'a guest will stop when its node reboots' : undefined) ??
+      (listGuestsStoppedByNodeReboot(node, observed, context).length > 0
+        ? 'a guest with the policy "leave" stays on the node and will be stopped by the reboot'
+        : undefined) ??
       ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
       (remaining.length > 0 || getActiveGuestMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
       describeActiveHaMoves(node, observed) ??

@@ -51,7 +51,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
       seen:
         status === undefined
           ? `the HA manager does not list ${node}`
-          : `the HA manager reports ${node} as ${status.state} and has no maintenance request for it`,
+          : `the HA manager reports ${node} as ${status.state} and has not received the request to put it into maintenance`,
     };
   },
   pollMs: 500,

@@ -45,7 +45,11 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
     for (const peer of peers) if (!(await hasGuardTimer(peer, context))) missing.push(peer);
     return missing.length === 0
       ? { yes: true, detail: peers.join(', ') }
-      : { yes: false, seen: `the reboot alert timer is missing on ${missing.join(', ')}`, again: true };
+      : {
+          yes: false,
+          seen: `the timer that alerts you if the node does not come back is not running on ${missing.join(', ')}`,
+          again: true,
+        };
   },
   pollMs: 2000,
   onTimeout: createPauseOnTimeoutHandler(
@@ -73,13 +77,17 @@ export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = 
     return Promise.resolve(
       left.length === 0
         ? { yes: true }
-        : { yes: false, seen: `the reboot alert timer is still active on ${left.map((change) => change.node).join(', ')}`, again: true },
+        : {
+            yes: false,
+            seen: `the timer that reports a failed reboot is still active on ${left.map((change) => change.node).join(', ')}`,
+            again: true,
+          },
     );
   },
   pollMs: 2000,
   onTimeout: createPauseOnTimeoutHandler(
     'guard.failed',
-    (node) => `${node} is back, but its reboot alert could not be removed from the other nodes`,
+    (node) => `${node} is back, but other nodes may still report it as down: their alert timers could not be stopped`,
     "on those nodes: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
   ),
 };

@@ -137,7 +137,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     if (isNodeUpSinceBeforeRebootRequest(node, upFor.value.programsS, context))
       return {
         yes: false,
-        seen: `${node} has a new boot ID, but its uptime shows that it has not rebooted since the request`,
+        seen: `${node} appears to have rebooted, but its uptime shows that it has been up since before the reboot request`,
       };
     await forgetStoppedOsdsAfterBoot(node, context);
     if (by === 'soft' && isSameBootIgnoringSoftReboots(now, bootId)) {

@@ -248,7 +248,9 @@ export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly stri
   if (status === undefined) return [`the HA manager does not list ${node}`];
   return [
     ...(status.state === 'online' || status.state === 'maintenance' ? [] : [`the HA manager reports ${node} as ${status.state}`]),
-    ...(status.lrmAgeS > lrmTimeoutS ? [`pve-ha-lrm on ${node} has not reported for ${Math.round(status.lrmAgeS)} s`] : []),
+    ...(status.lrmAgeS > lrmTimeoutS
+      ? [`pve-ha-lrm on ${node} has not reported for ${Math.round(status.lrmAgeS)} s and may be stuck`]
+      : []),
     ...ha.services
       .filter((service) => service.node === node && /^(error|fence|recovery)$/.test(service.state))
       .map((service) => `HA service ${service.sid} is in state ${service.state}`),

@@ -50,7 +50,7 @@ const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = 
   3: { is: 'out', what: "the device's firmware is incompatible with the controller" },
   4: { is: 'busy', what: 'the device is installing firmware' },
   5: { is: 'busy', what: 'the device is being provisioned' },
-  6: { is: 'away', what: 'the device has missed its heartbeat' },
+  6: { is: 'away', what: 'the device has stopped reporting to its controller' },
   7: { is: 'busy', what: 'the device is being adopted' },
   8: { is: 'out', what: 'the device is being removed' },
   9: { is: 'out', what: 'the device cannot reach its controller' },

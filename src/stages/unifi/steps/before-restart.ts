@@ -117,7 +117,7 @@ export const backUpUnifiControllerHandler: MachineStepHandler = {
   probe: async (step, _memo, context) =>
     getStepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
-      : { yes: false, seen: 'the newest backup is more than a day old', again: true },
+      : { yes: false, seen: 'the controller has no backup from the last 24 hours', again: true },
   onTimeout: ({ node, device }, seen) => ({
     code: 'reboot.refused',
     reason: {

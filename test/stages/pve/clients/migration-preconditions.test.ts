@@ -30,7 +30,7 @@ const replicated = guest(104, {
   replicas: knownValue([{ target: 'pve1', lastSyncS: knownValue(takenAtMs / 1000) }]),
 });
 const image = 'the image local:iso/local.iso is on local storage';
-const disk = 'local:104/vm-104-disk-0.raw would be copied from local storage';
+const disk = 'local:104/vm-104-disk-0.raw would be copied from local storage, which the policy for this guest does not allow';
 
 const judged: readonly (readonly [
   obligation: string,
@@ -131,7 +131,7 @@ const responseCases: readonly (readonly [
       not_allowed_nodes: { pve3: { 'blocking-ha-resources': [{ sid: 'vm:103', cause: 'resource-affinity' }] } },
     },
     'live-migration',
-    { byNode: { pve3: ['HA rules forbid this target because of vm:103'] } },
+    { byNode: { pve3: ['an HA affinity rule with vm:103 keeps the guest off that node'] } },
   ],
   [
     'a reason of a later release is told in its own words',

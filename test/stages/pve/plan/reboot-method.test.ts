@@ -45,7 +45,12 @@ const cases: readonly (readonly [obligation: string, facts: Partial<HostFacts>, 
     'kernel 6.11.1-1-pve is new',
   ],
   ['plans a normal reboot for dbus', {}, installs('libc6', 'dbus'), 'dbus only takes effect with a boot'],
-  ['a reboot that somebody asked for is a boot', {}, emptyPackageSet, 'the reboot is not caused by an updated package'],
+  [
+    'a reboot that somebody asked for is a boot',
+    {},
+    emptyPackageSet,
+    'a soft reboot is only used to activate package updates, and this reboot has another reason',
+  ],
   [
     'the mark of Debian outlives a soft reboot',
     { rebootRequired: knownValue(['dbus']) },

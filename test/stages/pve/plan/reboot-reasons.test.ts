@@ -12,7 +12,7 @@ import { hostFacts } from '../../../builders.ts';
 
 const needrestartFacts = (services: readonly string[], microcode: NeedrestartFacts['microcode'] = 'unknown') =>
   knownValue({ services, microcode });
-const libc = 'libc6 was installed after the last boot';
+const libc = 'libc6 was updated and needs a reboot to take effect';
 const cases: readonly (readonly [
   obligation: string,
   changed: readonly string[],
@@ -33,19 +33,19 @@ const cases: readonly (readonly [
     'microcode that waits is a reason',
     ['amd64-microcode'],
     needrestartFacts([], 'pending'),
-    ['amd64-microcode was installed after the last boot'],
+    ['amd64-microcode was updated and needs a reboot to take effect'],
   ],
   [
     'microcode of which nothing is known is a reason',
     ['intel-microcode'],
     needrestartFacts([]),
-    ['intel-microcode was installed after the last boot'],
+    ['intel-microcode was updated and needs a reboot to take effect'],
   ],
   [
     'firmware is a reason whatever needrestart says',
     ['pve-firmware'],
     needrestartFacts([], 'current'),
-    ['pve-firmware was installed after the last boot'],
+    ['pve-firmware was updated and needs a reboot to take effect'],
   ],
 ];
 for (const [obligation, changed, restarts, reasons] of cases)

@@ -8,7 +8,7 @@ import { clusterState, config, guest, node, takenAtMs } from '../../../builders.
 const kernel = { name: 'proxmox-kernel-6.17.4-1-pve-signed', to: '6.17.4-1' };
 const curl = { name: 'curl', from: '8.14.1-2', to: '8.14.1-3' };
 const replica = (ageS: number): ReplicaFacts => ({ target: 'pve3', lastSyncS: knownValue(takenAtMs / 1000 - ageS) });
-const note = 'stale replicas of vm 101 are synced first';
+const note = 'outdated replicas of vm 101 are synced before migration';
 
 const cases: readonly (readonly [title: string, replica: ReplicaFacts, change: typeof kernel, keys: object, note: string | undefined])[] = [
   ['announces the sync of a stale replica', replica(3601), kernel, {}, note],

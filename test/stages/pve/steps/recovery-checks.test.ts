@@ -224,7 +224,9 @@ test('reports a missing cluster on a member but not on a standalone node', () =>
 
 test('requires a known HA node, a live LRM and no failed HA service', () => {
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3')])), []);
-  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), ['pve-ha-lrm on pve3 has not reported for 90 s']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), [
+    'pve-ha-lrm on pve3 has not reported for 90 s and may be stuck',
+  ]);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { state: 'fence' } })), ['the HA manager reports pve3 as fence']);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve1: {} })), ['the HA manager does not list pve3']);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3', { state: 'error' })])), [

@@ -37,23 +37,27 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
 function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
-  const next = 'on each node: systemctl status pve-ha-crm; HA guests cannot be moved until there is a master';
+  const next = 'on each node: systemctl status pve-ha-crm; one node must become the HA master';
   if (ha.master === undefined || ha.master === '')
     return {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'the HA manager has no master',
+      what: 'the HA manager has no master node, so HA guests cannot be moved',
       seen: 'HA resources are configured, but no node is the HA master',
       next,
     };
   if (ha.masterAgeS === undefined)
-    return buildReadFailureFinding('cluster', `cannot tell when the HA master ${ha.master} last reported`, 'its status has no timestamp');
+    return buildReadFailureFinding(
+      'cluster',
+      `cannot tell when the HA master ${ha.master} last reported`,
+      'the HA status has no timestamp',
+    );
   if (ha.masterAgeS <= staleAfterS) return [];
   return {
     severity: 'blocker',
     subject: 'cluster',
     what: `the HA master ${ha.master} does not respond`,
-    seen: `its last status is ${formatDuration(ha.masterAgeS * 1000)} old; the limit is ${staleAfterS} s`,
+    seen: `the HA master last reported ${formatDuration(ha.masterAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
     next: `on ${ha.master}: systemctl status pve-ha-crm`,
   };
 }
@@ -84,27 +88,31 @@ function checkHaNode(
   if (node.state !== 'online')
     return toBlocker(
       `the HA manager reports ${name} in state ${node.state}`,
-      `its LRM is ${node.lrmState}, last seen ${formatDuration(node.lrmAgeS * 1000)} ago`,
+      `the node's HA service (pve-ha-lrm) is in state ${node.lrmState} and last reported ${formatDuration(node.lrmAgeS * 1000)} ago`,
       `wait until ha-manager status shows ${name} as online`,
     );
   if (node.lrmMode === 'disarm')
-    return toBlocker('HA is disarmed', `the LRM of ${name} is in disarm mode`, 'to re-enable HA, run: ha-manager crm-command arm-ha');
+    return toBlocker(
+      'HA is disarmed',
+      `the HA service (pve-ha-lrm) on ${name} is in disarm mode`,
+      'to re-enable HA, run: ha-manager crm-command arm-ha',
+    );
   if (node.lrmMode !== 'active')
     return toBlocker(
-      `the LRM of ${name} is not active`,
+      `the HA service (pve-ha-lrm) on ${name} is not active`,
       `its mode is ${node.lrmMode}`,
       `wait a minute; then on ${name}: systemctl status pve-ha-lrm`,
     );
   if (node.lrmState === 'lost_agent_lock')
     return toBlocker(
-      `the LRM of ${name} has lost its lock, so the node may be fenced`,
+      `the HA service (pve-ha-lrm) on ${name} has lost its lock, so the node may be fenced (forcibly reset)`,
       `its state is ${node.lrmState}`,
       `on ${name}: journalctl -u pve-ha-lrm -u pve-cluster -u corosync`,
     );
   if (node.lrmAgeS > staleAfterS)
     return toBlocker(
-      `the LRM of ${name} does not respond`,
-      `its last status is ${formatDuration(node.lrmAgeS * 1000)} old; the limit is ${staleAfterS} s`,
+      `the HA service (pve-ha-lrm) on ${name} does not respond`,
+      `pve-ha-lrm last reported ${formatDuration(node.lrmAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
       `on ${name}: systemctl status pve-ha-lrm`,
     );
   return [];
@@ -164,7 +172,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
     !context.ownedByRun.maintenance.includes(maintenanceNode)
   )
     return toBlocker(
-      `${sid} is about to be moved back to ${maintenanceNode}`,
+      `HA is about to move ${sid} back to ${maintenanceNode}, where it ran before that node's maintenance`,
       'wait until ha-manager status shows the service on that node',
     );
   return [];

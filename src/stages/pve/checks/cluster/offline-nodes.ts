@@ -30,7 +30,12 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
   const remove = `only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
   const next = `${start}; ${remove}`;
   if (verdict === 'votes-overridden')
-    return { ...offline, severity: 'blocker', seen: `${offline.seen}, and the expected votes have been lowered`, next };
+    return {
+      ...offline,
+      severity: 'blocker',
+      seen: `${offline.seen}, and the expected votes have been lowered (pvecm expected), so quorum no longer guards against a split cluster`,
+      next,
+    };
   // A node that fails during a run was not switched off on purpose, so excluding it is only suggested at the start.
   if (verdict !== 'not-excluded' || context.scope.when !== 'start' || !keepsQuorumDuringReboots(context))
     return { ...offline, severity: 'blocker', next };

@@ -106,7 +106,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
       subject: node,
       what: `${what}, as accept_quorum_loss allows`,
       seen: `${seen}; ${consequence}`,
-      next: 'no action needed; a quorum device would avoid this',
+      next: 'no action needed; adding a quorum device would keep the cluster quorate during reboots',
     };
   const configLine = 'accept_quorum_loss: true';
   const fixes = [
@@ -129,7 +129,7 @@ function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: Prefl
   return {
     severity: 'info',
     subject: 'cluster',
-    what: `while ${withoutMargin.length === 1 ? '' : 'one of '}${formatList(withoutMargin.map((node) => node.name))} reboots, losing another node would cost quorum`,
+    what: `while ${withoutMargin.length === 1 ? '' : 'one of '}${formatList(withoutMargin.map((node) => node.name))} reboots, the cluster would lose quorum if another node failed`,
     seen: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
     next: '',
   };

@@ -19,7 +19,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
       severity: 'blocker',
       subject: 'cluster',
       what: 'this run has lost the cluster lock',
-      seen: `the lock is free, although run ${scope.run} is in progress`,
+      seen: `run ${scope.run} is in progress, but no run holds the lock, so a second run could start`,
       next: 'check whether another proxroll process took the lock; then: proxroll resume',
     };
   }
@@ -46,7 +46,7 @@ export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun
     return {
       severity: 'blocker',
       subject: node,
-      what: `another run has left systemd units on ${node}`,
+      what: `another run has left systemd units on ${node}, and their jobs may still be running`,
       seen: formatList(leftoverUnits),
       next: `check whether these units are still running on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
     };

@@ -16,7 +16,13 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
   const unlocated = (leaving.length === 0 ? [] : (cluster.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
     unknownBecause === undefined
       ? []
-      : [buildReadFailureFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
+      : [
+          buildReadFailureFinding(
+            'cluster',
+            `cannot tell whether storage server ${server} runs in this cluster and would go down with a node`,
+            unknownBecause,
+          ),
+        ],
   );
   const outages = leaving.flatMap((node) =>
     forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
@@ -29,7 +35,12 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
   const withFate = (expectedFate: GuestOutcomeInStorageOutage) =>
     consumers.filter(({ outcome: fate }) => fate === expectedFate).map(({ guest }) => guest);
   const serves = `${provider === undefined ? node : formatGuestTitle(provider)} serves storage ${formatList(storages)}`;
-  const during = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
+  const during =
+    provider === undefined
+      ? 'while it boots'
+      : moves
+        ? `while the storage server is restarted to move it off ${node}`
+        : `while ${node} reboots`;
   const servers = [...new Set(storages.map((storage) => context.cluster.storageServers?.[storage] ?? ''))];
   const describe = (guests: readonly GuestFacts[], severity: FindingWithoutCheckName['severity'], fate: string) => ({
     severity,
@@ -45,7 +56,7 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
     stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatSuggestedFixes(fixes), fixes },
     accepted.length > 0 && {
       ...describe(accepted, 'warning', 'will hang'),
-      next: 'these guests have the leave policy, which allows this; with the shutdown policy, they would be stopped first and started again afterwards',
+      next: 'the leave policy of these guests lets them hang; give them the shutdown policy to have them stopped first and started again afterwards',
     },
     stopped.length > 0 && {
       ...describe(stopped, 'warning', 'will be shut down'),

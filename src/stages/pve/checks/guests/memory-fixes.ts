@@ -30,7 +30,7 @@ export function suggestMemorySettings({ cluster, config, scope }: PreflightConte
     (planCheckedMoves({ cluster: otherCluster, config: otherConfig, scope })?.kind ?? 'planned') === 'planned';
   const sizedByUsage = { ...cluster, guests: mapQueryResult(cluster.guests, (guests) => withVmMemorySetting(guests, 'used')) };
   const withoutReserve = { ...config, limits: { ...config.limits, memory_reserve_percent: 0 } };
-  const byUsage = 'count VMs with the memory that they use, as a lower balloon value does for a single VM';
+  const byUsage = 'plan with the memory that VMs actually use (for a single VM, lower its balloon value instead)';
   return [
     ...(config.vm_memory !== 'used' && fits(sizedByUsage, config) ? [buildSettingFix(config, byUsage, ['vm_memory'], 'used')] : []),
     ...(config.limits.memory_reserve_percent > 0 && fits(cluster, withoutReserve)

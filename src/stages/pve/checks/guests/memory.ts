@@ -82,9 +82,9 @@ function describeFailedPlan(
     what:
       kind === 'impossible'
         ? `${node} cannot be drained: the other nodes have too little memory`
-        : `could not find a node for every guest on ${node}`,
+        : `could not find a target node with enough memory for every guest on ${node}`,
     seen: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
-    next: `free ${formatBytes(missingBytes)} there, or give guests on ${node} the shutdown policy`,
+    next: `free ${formatBytes(missingBytes)} of memory on the other nodes, or give guests on ${node} the shutdown policy`,
   };
 }
 

@@ -248,7 +248,7 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(affected.length, 'container')} on ${node} may start without ${formatList(paths)} on another node`,
+    what: `${pluralize(affected.length, 'container')} on ${node} may start without ${formatList(paths)} if moved to another node`,
     seen: `${formatList(affected.map(({ guest }) => formatGuestTitle(guest)))}; ${configPhrase} the device as optional, and not every node has it`,
     next: `if a container needs the device, keep it on its node: guests.by_vmid.${first.guest.vmid}: shutdown`,
   };
@@ -275,7 +275,7 @@ function checkFilesNeededAtStart(
   return stuck.map(({ guest, missing }) => ({
     severity: config.return_guests ? 'info' : 'warning',
     subject: formatGuestTitle(guest),
-    what: `${formatGuestTitle(guest)} can be live-migrated off ${node}, but could not be restarted on the target node`,
+    what: `${formatGuestTitle(guest)} can be live-migrated off ${node}, but would fail to start if it were restarted on the target node`,
     seen: missing.join('. '),
     next: 'copy that file to the other nodes, or put it on shared storage',
   }));
@@ -295,7 +295,7 @@ function findFixForRequirements(guest: GuestFacts, cluster: ClusterState, method
   if (data !== undefined && findNodeLocalMounts(guest, cluster).length > 0)
     return `if every node has the same data under ${data.path}, give it to the container as a mount point with shared=1 instead of ${data.key}`;
   const clone = volumes.find((volume) => volume.cloneOf !== undefined && !isOnSharedStorage(volume, guest.node, cluster.storages));
-  if (clone !== undefined) return `move ${clone.key} to another storage, which makes it a full copy`;
+  if (clone !== undefined) return `move ${clone.key} to another storage, which turns the linked clone into a full copy`;
   const others = cluster.nodes.filter(({ name }) => name !== guest.node);
   const maxProcessors = Math.max(...others.map((node) => node.processors ?? Number.POSITIVE_INFINITY));
   if (processors > maxProcessors) return `reduce the VM to ${maxProcessors} vCPUs or fewer`;

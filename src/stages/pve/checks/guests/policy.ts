@@ -36,7 +36,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
       const tags = findConflictingPolicyTags(guest, config);
       if (tags.length > 0)
         return toFinding(
-          `runs on ${node.name}, and its tags have conflicting policies`,
+          `runs on ${node.name}, and its tags select conflicting policies in guests.by_tag`,
           formatList(
             tags.map(({ tag, policy: tagPolicy }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${tagPolicy}`),
           ),
@@ -50,10 +50,11 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
           { how: `add ${node.name} to excluded_nodes` },
         ]);
       if (policy === 'leave' && isHaManagedGuest(guest, cluster))
-        return toFinding(`on ${node.name} is an HA resource, so the HA manager would move it despite its policy`, 'its policy is leave', [
-          { how: 'remove it from HA' },
-          ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
-        ]);
+        return toFinding(
+          `on ${node.name} is an HA resource, so the HA manager would move it despite its policy`,
+          'its policy is leave, which means that it should stay on its node',
+          [{ how: 'remove it from HA' }, ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context)],
+        );
       return [];
     }),
   );

@@ -72,7 +72,7 @@ function describeKernelOutlook(
 ): FindingWithoutCheckName {
   if (forecast.kind === 'trial') {
     const { by, kernel, before } = forecast.trial;
-    const seen = `${loaderNames[by]} can select a kernel for a single boot`;
+    const seen = `${loaderNames[by]} can boot a new kernel just once and then fall back to the old one`;
     return setting === 'boot'
       ? {
           severity: 'info',
@@ -109,6 +109,6 @@ function describeKernelOutlook(
         subject: node,
         what,
         seen: why,
-        next: 'set new_kernel: try to boot the new kernel without a fallback, and keep console access ready',
+        next: 'to boot the new kernel without a fallback, set "new_kernel: try" and keep console access ready',
       };
 }

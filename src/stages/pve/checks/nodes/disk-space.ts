@@ -46,7 +46,7 @@ function checkRootUsage({ node, facts }: ReachableNode, limit: number): Prefligh
   if (!facts.fileSystems.known) return buildReadFailureFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
   const root = facts.fileSystems.value.find((row) => row.mountPoint === '/');
   if (root === undefined || root.totalBytes <= 0)
-    return buildReadFailureFinding(node, `free space on ${node} is unknown`, 'df does not list /');
+    return buildReadFailureFinding(node, `free space on ${node} is unknown`, 'df reports no size for the root file system');
   const used = ((root.totalBytes - root.freeBytes) / root.totalBytes) * 100;
   if (used <= limit) return [];
   return {
@@ -88,6 +88,6 @@ function checkDownloadSpace({ node, facts }: ReachableNode): PreflightCheckFindi
     subject: node,
     what: `${node} has too little disk space to download packages`,
     seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, which holds ${aptCachePath}; ${requirement}`,
-    next: `free space on ${node} (downloaded packages: apt-get clean)`,
+    next: `free up space on ${node}; apt-get clean deletes previously downloaded packages`,
   };
 }

@@ -66,7 +66,7 @@ export const checkUnattendedUpgrades: PreflightCheck = ({ hosts, config }) =>
     const what = unattended.known
       ? config.unattended_upgrades === 'remove'
         ? `unattended-upgrades will be removed from ${node} when it is patched`
-        : `unattended-upgrades also installs packages on ${node}`
+        : `unattended-upgrades also installs packages on ${node}, without draining the node first`
       : `cannot tell whether unattended-upgrades is active on ${node}`;
     return { severity: 'info', subject: node, what, seen: unattended.known ? '' : unattended.why, next: '' };
   });

@@ -48,7 +48,7 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFi
     subject: 'cluster',
     what: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
     seen: texts.slice(0, 5).join('; '),
-    next: 'a repository changed between refreshes, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
+    next: 'run apt-get update on all nodes and compare their repositories: either they differ, or new packages were published while the nodes were being checked',
     key: {
       kind: 'package-versions',
       names: mismatched.flatMap(([name, byVersion]) =>

@@ -20,7 +20,13 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster }) =
       // Many administrators disable the HA services when they have no HA resources, so an inactive HA service is not a failure in that
       // case.
       if (haServices.includes(shortName) && haUnused && state === 'inactive')
-        return { severity: 'info', subject: node, what, seen: `it is ${state}, and HA is not in use`, next: '' };
+        return {
+          severity: 'info',
+          subject: node,
+          what,
+          seen: `the service is ${state}, which is harmless because HA is not in use`,
+          next: '',
+        };
       const isBlocking = !isStandalone && (clusterServices.includes(shortName) || (haServices.includes(shortName) && !haUnused));
       return {
         severity: isBlocking ? 'blocker' : 'warning',

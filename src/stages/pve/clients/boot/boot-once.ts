@@ -107,7 +107,7 @@ export function assessBootOnceSupport({
   }
   if (loader.value.kind === 'managed')
     return unsupported(
-      'the node boots with GRUB from EFI partitions that each have their own boot menu, and the firmware may use any of them',
+      'the node boots with GRUB from EFI partitions that each have their own boot menu, so a one-time boot entry might not be used',
     );
   if (!grubFolder.known) return grubFolder;
   return assessGrubMount(grubFolder.value);

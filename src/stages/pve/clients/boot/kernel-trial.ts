@@ -51,7 +51,7 @@ export const oneShotBootEntryQuery: Query<string | 'none'> = rawQuery(
     if (result.exitCode !== 0) throw fail();
     const bytes = result.stdout.trim().split(/\s+/);
     if (bytes.length < 6 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte)))
-      throw createUnparsableOutputError(source, 'the bytes of the EFI variable', result.stdout);
+      throw createUnparsableOutputError(source, 'the systemd-boot entry stored in an EFI variable', result.stdout);
     // The variable has four attribute bytes and then a null-terminated UTF-16 string.
     const text = Buffer.from(bytes.slice(4).join(''), 'hex')
       .toString('utf16le')
@@ -90,7 +90,7 @@ export function parseGrubEntries(text: string, source: CommandOutputOrigin): Rea
     return kernel === undefined ? [] : [[kernel, id] as const];
   });
   if (submenu === undefined || entries.length === 0)
-    throw createUnparsableOutputError(source, 'the kernels in the advanced options submenu', '');
+    throw createUnparsableOutputError(source, 'the kernels under "Advanced options" in the GRUB menu', '');
   return new Map(entries.map(([kernel, id]) => [kernel, `${submenu}>${id}`]));
 }
 

@@ -25,7 +25,12 @@ export const isWatchdogUnstoppableQuery: Query<boolean> = rawQuery(
     if (exitCode > 1) throw fail();
     if (stdout === '') return false;
     // If the `nowayout` file is missing, the watchdog is assumed to be unstoppable.
-    const [, noWayOut] = matchOutputOrThrow(stdout, /^(\d+:\d+)\n([01]?)\s*$/, 'the watchdog device number and its nowayout flag', source);
+    const [, noWayOut] = matchOutputOrThrow(
+      stdout,
+      /^(\d+:\d+)\n([01]?)\s*$/,
+      'the watchdog device number and whether it can be stopped',
+      source,
+    );
     return noWayOut !== '0';
   },
 );

@@ -37,7 +37,8 @@ export const redundancySystemsQuery: Query<readonly RedundancySystem[]> = rawQue
     const hasOnlyMissingPaths = errors.length > 0 && errors.every((line) => line.endsWith('No such file or directory'));
     if (result.exitCode !== 0 && !hasOnlyMissingPaths) throw fail();
     const found = nonEmptyLines(result.stdout).map((path) => redundancySystems.find((system) => path.startsWith(pathPrefixes[system])));
-    if (found.includes(undefined)) throw createUnparsableOutputError(source, 'the paths of DRBD, multipath and GlusterFS', result.stdout);
+    if (found.includes(undefined))
+      throw createUnparsableOutputError(source, 'the files that show whether DRBD, multipath or GlusterFS is in use', result.stdout);
     return redundancySystems.filter((system) => found.includes(system));
   },
 );

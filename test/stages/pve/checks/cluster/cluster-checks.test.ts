@@ -151,7 +151,7 @@ testCheck('quorum', [
   [
     'three nodes can lose one and no other, which is said',
     { snapshot: clusterState() },
-    ['info', /pve1, pve2 and pve3 reboots, losing another node would cost quorum/],
+    ['info', /pve1, pve2 and pve3 reboots, the cluster would lose quorum if another node failed/],
   ],
   ['a lone node has no quorum to lose', { snapshot: standaloneNodeState() }, 'nothing'],
   [
@@ -223,12 +223,12 @@ testCheck('quorum', [
   [
     'two nodes with a quorum device may go one after the other',
     { snapshot: twoNodes({ membership: cluster(quorum(two, device)) }) },
-    ['info', /losing another node would cost quorum/],
+    ['info', /the cluster would lose quorum if another node failed/],
   ],
   [
     'two nodes with two_node may go one after the other',
     { snapshot: twoNodes({ membership: cluster(quorum(two, { kind: 'none' }, { threshold: 1 })) }) },
-    ['info', /losing another node would cost quorum/],
+    ['info', /the cluster would lose quorum if another node failed/],
   ],
   [
     'accept_quorum_loss is for two nodes only',
@@ -362,12 +362,16 @@ testCheck('ha', [
   ['unknown HA stops the run', { snapshot: clusterState({ ha: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
   ['HA on a lone node is of no concern', { snapshot: standaloneNodeState({ ha: unknownValue('pvesh failed') }) }, 'nothing'],
   ['no master stops the run', { snapshot: inUse([vm], undefined, { master: '' }) }, ['blocker', /no master/]],
-  ['a stale master stops the run', { snapshot: inUse([vm], undefined, { masterAgeS: 45 }) }, ['blocker', /does not respond/, /45 s old/]],
+  [
+    'a stale master stops the run',
+    { snapshot: inUse([vm], undefined, { masterAgeS: 45 }) },
+    ['blocker', /does not respond/, /last reported 45 s ago/],
+  ],
   ['a master without a time is unknown', { snapshot: inUse([vm], undefined, { masterAgeS: undefined }) }, ['unknown', /no time/]],
   [
     'a stale LRM stops the run',
     { snapshot: inUse([vm], all('pve3', { lrmAgeS: 90 })) },
-    ['blocker', /LRM of pve3 does not respond/, /1 min 30 s/],
+    ['blocker', /HA service \(pve-ha-lrm\) on pve3 does not respond/, /1 min 30 s/],
   ],
   ['an LRM that restarts stops the run', { snapshot: inUse([vm], all('pve3', { lrmMode: 'restart' })) }, ['blocker', /mode is restart/]],
   [
@@ -441,7 +445,7 @@ testCheck('ha', [
   [
     'a service about to go home stops the run',
     { snapshot: inUse([{ ...vm, maintenanceNode: 'pve2' }]) },
-    ['blocker', /be moved back to pve2/],
+    ['blocker', /about to move \S+ back to pve2/],
   ],
   [
     'a service kept away by our maintenance does not',
@@ -708,7 +712,7 @@ testCheck('storage-servers', [
         serverLocations: [{ server: '192.0.2.50', addresses: ['192.0.2.50'], unknownBecause: 'pve3: no answer' }],
       },
     },
-    ['unknown', /whether storage server 192\.0\.2\.50 is a node or a guest/, /pve3: no answer/],
+    ['unknown', /whether storage server 192\.0\.2\.50 runs in this cluster and would go down with a node/, /pve3: no answer/],
   ],
   [
     'a node that stays up goes on serving',

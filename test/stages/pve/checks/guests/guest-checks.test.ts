@@ -143,7 +143,7 @@ testCheck('guest-policy', [
     policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'shutdown' } }),
     [
       'blocker',
-      /its tags have conflicting policies/,
+      /its tags select conflicting policies/,
       /guests\.by_tag\.web is migrate and guests\.by_tag\.db is shutdown/,
       /guests\.by_vmid\.101/,
     ],

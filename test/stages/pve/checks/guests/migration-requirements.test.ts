@@ -62,7 +62,7 @@ testCheck('guest-moves', [
     only(custom.path, '/var/lib/vz/snippets/u.yml', missing, guest(101, { configFacts: { needs: [custom] } })),
     [
       'info',
-      /vm 101 can be live-migrated off pve1, but could not be restarted/,
+      /vm 101 can be live-migrated off pve1, but would fail to start if it were restarted/,
       /pve2: \/var\/lib\/vz\/snippets\/u\.yml \(cicustom\) is not there/,
     ],
   ],
@@ -72,7 +72,7 @@ testCheck('guest-moves', [
       ...only(custom.path, '/var/lib/vz/snippets/u.yml', missing, guest(101, { configFacts: { needs: [custom] } })),
       config: config({ return_guests: false }),
     },
-    ['warning', /could not be restarted on the target node/],
+    ['warning', /would fail to start if it were restarted on the target node/],
   ],
   ['and not where every node has one', only(stick.path, stick.path, script, ct({ ...stick, optional: true })), 'nothing'],
   [

@@ -47,7 +47,7 @@ testCheck('root-space', [
     ['blocker', /pve2/],
   ],
   ['unknown space stops the run', clusterWithNodeFacts({ fileSystems: unknownValue('df failed') }), ['unknown', /df failed/]],
-  ['df without a root is unknown', disks(['/boot', gib, gib]), ['unknown', /does not list \//]],
+  ['df without a root is unknown', disks(['/boot', gib, gib]), ['unknown', /df reports no size for the root file system/]],
 ]);
 
 testCheck('boot-space', [

@@ -37,7 +37,7 @@ const rows: readonly [obligation: string, seen: Parameters<typeof facts>[0], can
   ['systemd-boot on managed partitions takes an entry once', { loader: managed, oneShot: true }, 'systemd-boot'],
   ['a default of its own goes before a pin', { loader: managed, oneShot: true, ownDefault: true }, /overrides any kernel pin/],
   ['a systemd-boot that somebody else keeps is left alone', { oneShot: true }, /proxmox-boot-tool does not manage it/],
-  ['GRUB on managed partitions has several lists', { loader: managed }, /the firmware may use any of them/],
+  ['GRUB on managed partitions has several lists', { loader: managed }, /own boot menu, so a one-time boot entry might not be used/],
   ['GRUB on a plain partition of ext4 takes an entry once', {}, 'grub'],
   ['GRUB on an NVMe partition too', { folder: { ...plain, source: '/dev/nvme0n1p2' } }, 'grub'],
   ['and on FAT', { folder: { ...plain, type: 'vfat' } }, 'grub'],
