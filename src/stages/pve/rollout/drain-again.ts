@@ -60,6 +60,19 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedStepGro
   await executeRepeatedSteps(node, [...startOsds, ...planRepeatedDrain(node, cluster, after, context)], context);
 }
 
+/**
+ * Puts the node back into HA maintenance mode if a pause ended that mode in the middle of a repeated drain. Otherwise the drain would wait
+ * for HA guests that the HA manager has no reason to move.
+ */
+export async function restoreHaMaintenanceForDrain(node: string, context: RunContext): Promise<void> {
+  const { steps, loans } = context.state();
+  const own = [...steps.values()].filter(({ step }) => step.node === node);
+  const maintenance = own.find(({ step }) => step.kind === 'maintenance-on');
+  const isDraining = own.some(({ step, status }) => step.kind === 'drain' && status === 'in-flight');
+  const isInMaintenance = loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+  if (maintenance?.status === 'done' && isDraining && !isInMaintenance) await executeRepeatedSteps(node, [maintenance.step], context);
+}
+
 function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {
   const { steps: known, loans } = context.state();
   const isSpared =

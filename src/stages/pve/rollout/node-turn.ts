@@ -31,7 +31,7 @@ import {
   waitForNodeChecksToPass,
 } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
-import { drainAgainBeforeReboot, drainAgainBeforeUpgrade } from './drain-again.ts';
+import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { listRestartedGuests } from '../../../gates/disrupted-machines.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
@@ -54,7 +54,10 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     const planned = await planUpgradeWave(node, context);
     if (planned === 'nothing-to-do') return;
     before = planned;
-  } else await drainAgainBeforeUpgrade(node, before, context, afterPause);
+  } else {
+    await restoreHaMaintenanceForDrain(node, context);
+    await drainAgainBeforeUpgrade(node, before, context, afterPause);
+  }
   const wave = before;
   const drainAgain = () => drainAgainBeforeUpgrade(node, wave, context, afterPause);
   const ensureStillDrained = async () => {
