@@ -66,6 +66,24 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
 }
 
 /**
+ * Makes sure that the cached cluster state says which node or guest runs each storage server. `refreshClusterState` does not read this
+ * again, so after one failed read a drain would shut a storage server down under the guests that use it.
+ *
+ * @throws UnreadableStateError if a server still cannot be located.
+ */
+export async function ensureStorageServersLocated(context: RunContext): Promise<void> {
+  if (findStorageTopologyFailure(context.getClusterState()) === undefined) return;
+  const failure = findStorageTopologyFailure(await context.refreshClusterState());
+  if (failure !== undefined) throw new UnreadableStateError(`cannot determine which machines serve the storages: ${failure}`);
+}
+
+function findStorageTopologyFailure({ guests, storageServers, serverLocations = [] }: ClusterState): string | undefined {
+  if (storageServers === undefined) return 'the storage configuration could not be read';
+  if (Object.keys(storageServers).length === 0) return undefined;
+  return guests.known ? serverLocations.find(({ unknownBecause }) => unknownBecause !== undefined)?.unknownBecause : guests.why;
+}
+
+/**
  * Determines a node's memory usage. Proxmox VE reports the ZFS cache as used memory, although the cache shrinks when guests need the
  * memory. A node with a ZFS cache is therefore queried directly. If the node does not respond, its cache counts as used.
  *

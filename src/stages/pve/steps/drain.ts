@@ -39,7 +39,7 @@ import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import { prefetchMigrationPreconditions, consumePrefetchedPreconditions } from '../migration/precondition-cache.ts';
-import { refreshClusterState } from '../discovery/refresh.ts';
+import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';
 import { getActiveGuestMoves } from '../migration/guest-operation.ts';
 import {
   assertNoHaGuestInErrorState,
@@ -102,6 +102,7 @@ export const drainHandler: StepHandler<DrainStep> = {
     const { id, node } = step;
     const finalResult = getMigrationResultsByStep(context).get(id);
     if (finalResult !== undefined) return finalResult;
+    await ensureStorageServersLocated(context);
     const observed = await refreshClusterState(context);
     const { guests, snapshot: cluster } = observed;
     const pendingMaintenance = describePendingHaMaintenance(node, cluster, context);
@@ -150,6 +151,7 @@ async function dispatchDrainMoves(
 ): Promise<{ readonly done: true } | MoveDispatchResult> {
   const { step, records, context } = drain;
   const { node } = step;
+  await ensureStorageServersLocated(context);
   const [observed] = await Promise.all([
     refreshClusterState(context),
     prefetchMigrationPreconditions(
