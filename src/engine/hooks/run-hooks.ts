@@ -39,7 +39,7 @@ const controlPollMs = 5000;
  * Runs the "before" commands of the hooks that apply to a machine or to the whole run, in the order of the configuration. A command is
  * skipped if it has already succeeded for this update and the run has not paused since.
  *
- * @param mayRetry - If false, a command that asks to be run again later has failed.
+ * @param mayRetry - If false, a command that asks to be run again later is treated as failed.
  * @returns True if a command was run, which may have taken a long time.
  * @throws PauseError if a command fails or its program is not safe to run.
  * @throws ProcessStoppedError or CancelRequestedError.

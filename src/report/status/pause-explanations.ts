@@ -10,7 +10,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means:
       'The checks are repeated before each node, and one of them now fails. For example, a node went offline, a backup started, a disk filled up, or a node was put on hold.',
     fix: 'Fix the reported problems until `proxroll check` passes. A problem that is printed with an id can also be accepted: `proxroll resume --accept ID`.',
-    more: 'The next node has not been touched. At the end of a run, this can also mean that an already patched node has gone down, so its guests cannot move back until that node is up again.',
+    more: 'The run pauses before it changes the next node. It also pauses at its end if a patched node has gone down, because the guests of that node cannot move back until it is up again.',
   },
   'refresh.failed': {
     means: '`apt-get update` failed on a node. No package has changed.',

@@ -133,7 +133,7 @@ function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly Guest
 }
 
 /** Returns whether the guest needs a shared storage that no node can reach, as happens until the storage server has booted. */
-export function lacksSharedStorage(guest: GuestFacts, { storages }: ClusterState): boolean {
+export function needsUnavailableSharedStorage(guest: GuestFacts, { storages }: ClusterState): boolean {
   return listRequiredStorages(guest).some((storage) => {
     const rows = valueOrDefault(storages, []).filter((row) => row.storage === storage);
     return rows.length > 0 && rows.every(({ shared, available }) => shared && !available);

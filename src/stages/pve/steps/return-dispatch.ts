@@ -37,7 +37,7 @@ import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, g
 import { requestHaMoveToOriginalNode, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
 import { describePendingHaContainerStart, getHaGuestLocations } from '../migration/ha-drain.ts';
 import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
-import { lacksSharedStorage, isGuestNextInStartOrder } from '../migration/remaining-guests.ts';
+import { needsUnavailableSharedStorage, isGuestNextInStartOrder } from '../migration/remaining-guests.ts';
 import { listCapacityObstaclesToGuestReturn } from '../migration/reserved-capacity.ts';
 
 /**
@@ -98,7 +98,7 @@ export async function dispatchReturnMoves(
   const freeSlots = countFreeMigrationSlots(step.node, activeMoves, cluster, limits);
   const waitsForStorage = ({ guest, loan: change }: AwayGuest) =>
     (needsOnlyStart(change) || change.kind === 'ha-stopped') &&
-    lacksSharedStorage(guest, cluster) &&
+    needsUnavailableSharedStorage(guest, cluster) &&
     !hasGuestWaitedTooLong(guest.vmid, storageTimeoutMs, mover);
   const ready = candidates.filter(
     (awayGuest) => awayGuest.isShuttingDown !== true && isGuestUnlockedAndRetryDue(awayGuest.guest, mover) && !waitsForStorage(awayGuest),

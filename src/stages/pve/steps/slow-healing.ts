@@ -32,8 +32,8 @@ export async function warnAboutSlowHealing(
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
   const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${systemTitles[system]} to recover`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  // The warning has already been logged if there is any warning about this node since the step began. The step leaves no other warning in
-  // place while it waits.
+  // The warning is logged only once. Any warning about this node since the step began must be this one, because the step withdraws its
+  // other warnings before it waits.
   const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
   if (!hasWarned)
     await context.record({

@@ -176,7 +176,8 @@ async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, con
     accepted.set(step.id, device.seenAtS ?? 0);
     await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host });
   } catch (error) {
-    // In a resumed run, the reboot may have been sent before the interruption, which would explain why the device is unreachable.
+    // The error is ignored if an earlier process began this step. That process may have sent the reboot, which would explain why the
+    // device is unreachable.
     if (!(error instanceof PauseError) || begun.has(step.id)) throw error;
     tried.add(step.id);
   }
