@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { coerceConfigValues } from '../../src/config/parsing/coerce-values.ts';
-import { describeSchemaIssues } from '../../src/config/parsing/schema-problems.ts';
+import { describeSchemaIssues, schemaParseOptions } from '../../src/config/parsing/schema-problems.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { scenarioActionSchema } from './action-schema.ts';
 import type { ParsedScenarioAction } from './action-schema.ts';
@@ -163,7 +163,7 @@ function keepUpdatesOnDueNodes(world: WorldSpec, due: readonly string[] | undefi
  * @param at The path of the configuration within the file.
  */
 function listConfigProblems(config: unknown, at: readonly string[], lineOf: (path: readonly string[]) => string): readonly string[] {
-  const issues = configSchema.safeParse(config).error?.issues ?? [];
+  const issues = configSchema.safeParse(config, schemaParseOptions).error?.issues ?? [];
   return describeSchemaIssues(issues, config).map(({ path, what }) => `${lineOf([...at, ...path])}: ${at.join('.')}: ${what}`);
 }
 
