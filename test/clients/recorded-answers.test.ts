@@ -17,6 +17,7 @@ import { runningContainersQuery, guestStatusQuery } from '../../src/clients/prox
 import { clusterMembersQuery, guestLocationsQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
 import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
 import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
+import { glusterBricksQuery, glusterVolumesQuery } from '../../src/stages/pve/clients/redundancy/glusterfs.ts';
 import { pveVersionQuery } from '../../src/clients/linux/host.ts';
 import { textQuery, type Query } from '../../src/clients/core/query.ts';
 import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
@@ -64,6 +65,8 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^ip .*link show$/, activeInterfaceNamesQuery],
   [/^corosync-cfgtool -s$/, corosyncLinksQuery],
   [/^cat \/etc\/pve\/corosync\.conf$/, accepted],
+  [/^gluster --mode=script volume info$/, glusterVolumesQuery],
+  [/^gluster --mode=script volume heal gv0 info summary$/, glusterBricksQuery('gv0')],
   [/^head -v /, host.holdFilesQuery(['/etc/proxroll/hold'])],
 ];
 
