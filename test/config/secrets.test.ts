@@ -202,7 +202,7 @@ for (const yaml of withoutTls)
     ]);
   });
 
-test('mails root through sendmail by default before a run, before a reboot and when attention is needed, unless disabled', async () => {
+test('mails root through sendmail by default before and after a run, before its own reboot and at a problem, unless disabled', async () => {
   const none = {
     env: () => undefined,
     credentialsFolder: undefined,
@@ -215,11 +215,12 @@ test('mails root through sendmail by default before a run, before a reboot and w
   const isNotified = (message: Parameters<typeof receiverAcceptsMessage>[1]) =>
     receivers.some((receiver) => receiverAcceptsMessage(receiver, message));
   const wanted = notificationKinds.filter((kind) => kind !== 'test' && isNotified({ kind, severity: 'error' }));
-  assert.deepEqual([...wanted].sort(), ['blocked', 'failed', 'finished', 'not-back', 'paused', 'planned', 'reboot']);
-  assert.ok(isNotified({ kind: 'reboot', severity: 'info' }));
-  assert.ok(!isNotified({ kind: 'finished', severity: 'info' }));
-  // A user who has just requested the pause needs no mail about it.
-  assert.ok(!isNotified({ kind: 'paused', severity: 'info' }));
+  assert.deepEqual([...wanted].sort(), ['abandoned', 'blocked', 'failed', 'finished', 'not-back', 'paused', 'planned']);
+  assert.ok(isNotified({ kind: 'reboot', severity: 'info', isOwnReboot: true }));
+  assert.ok(!isNotified({ kind: 'reboot', severity: 'info' }));
+  assert.ok(isNotified({ kind: 'finished', severity: 'info' }));
+  assert.ok(!isNotified({ kind: 'finished', severity: 'info', hadEmptyPlan: true }));
+  assert.ok(isNotified({ kind: 'paused', severity: 'info' }));
   assert.deepEqual((await readSecrets(configSchema.parse({ receivers: {} }), none)).receivers, []);
 });
 
