@@ -265,7 +265,17 @@ function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[
       ...(/^(proxmox|pve)-kernel-\d.*-pve/.test(change) ? { bytes: kernelBytes } : {}),
     })),
     ...waiting.map((kept) => ({ name: kept, to: 'newer' })),
+    ...buildSkippedPackageSpecs(set),
   ];
+}
+
+/** Only the number of updates that `upgrade: security` skips is known, so placeholders stand in for them. They are never installed. */
+function buildSkippedPackageSpecs({ skipped }: PackageSet): readonly PackageSpec[] {
+  return Array.from({ length: skipped?.count ?? 0 }, (_, index) => ({
+    name: index === 0 && skipped?.includesKernel === true ? 'proxmox-kernel-0.0.0-1-pve' : `skipped-update-${index + 1}`,
+    from: '1',
+    to: '2',
+  }));
 }
 
 function optionalField<Key extends string, T>(key: Key, value: T | undefined): { readonly [K in Key]?: T } {
