@@ -51,7 +51,7 @@ const rows: readonly (readonly [
     'a node that did not say whether it has it does not get it',
     ct(device('/dev/fuse')),
     where({ '/dev/fuse': unknownValue('stat hangs'), '/dev/ttyUSB0': unknownValue('stat hangs') }),
-    /unknown.*stat hangs/,
+    /cannot tell whether.*stat hangs/,
   ],
   ['nor one that nobody has asked, as its config is new', ct(device('/dev/fuse')), on({}), /cannot tell whether \/dev\/fuse/],
   [
