@@ -171,7 +171,9 @@ export const restartMachineHandler = defineMachineStep(
       if (step.guest === undefined) return probeSelfReboot(step, start, context);
       const { hostShell } = getShellOnNodeHostingGuest(step, context);
       const job = await readSystemdJobState(hostShell, getRestartUnit(step, context));
-      if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is restarting the guest` };
+      // While the restart job is running, nothing shows that the upgrade broke the guest, so giving up must not cause a rollback.
+      if (job.kind === 'working')
+        return { yes: false, seen: `${hostShell.host.name} is restarting the guest`, timeoutCode: 'reboot.refused' };
       const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
       if (late !== undefined) return late;
       if ((await readGuestBootId(step, context)) === start) return { ...notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
