@@ -46,6 +46,19 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
 /** The maximum time to wait for a guest that shuts down slowly. The wait is limited because the other guests are already down. */
 const maxShutdownWaitMs = 10 * 60_000;
 
+/**
+ * Records that the guest may still shut down. The request is dated at most `maxShutdownWaitMs` back, because a longer gap means that the
+ * wall clock jumped forward. The guest's uptime would then suggest that it has restarted since the request.
+ */
+async function recordPendingShutdown(
+  change: Extract<TemporaryChange, { kind: 'guest-stopped' }>,
+  step: MachineStep,
+  context: RunContext,
+): Promise<void> {
+  const askedAtMs = context.runtime.ports.clock.now() - Math.min(getStepElapsedMs(step, context), maxShutdownWaitMs);
+  await context.record({ type: 'loan.taken', loan: { ...change, askedAtMs } });
+}
+
 export const shutDownDependentGuestsHandler = defineMachineStep(
   {
     deadlineKeys: ['guest'],
@@ -87,6 +100,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
         if (neverAsked && change !== undefined)
           await context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
+        else if (change !== undefined) await recordPendingShutdown(change, step, context);
         throw new PauseError('check.blocked', {
           what: `${title} did not shut down, so ${step.node} was not patched`,
           seen: job.cause,
