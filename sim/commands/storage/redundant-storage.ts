@@ -60,11 +60,11 @@ export function simulateGluster(process: SimProcess): number {
     process.out(...bricks.map(({ name }, index) => `Brick${index + 1}: ${name}`));
     return 0;
   }
-  // The bricks with the good copy count the entries that the others lack.
-  const backlog = bricks.every(({ state }) => state === 'healthy') ? 0 : 3;
   for (const { name, state } of bricks) {
+    // Each brick counts the entries that the other bricks lack, even while it is being healed itself.
+    const backlog = bricks.some((other) => other.name !== name && other.state !== 'healthy') ? 3 : 0;
     const isConnected = state === 'healthy' || state === 'syncing';
-    const [pending, none] = isConnected ? [state === 'healthy' ? backlog : 0, 0] : ['-', '-'];
+    const [pending, none] = isConnected ? [backlog, 0] : ['-', '-'];
     process.out(
       `Brick ${name}`,
       `Status: ${isConnected ? 'Connected' : 'Transport endpoint is not connected'}`,
