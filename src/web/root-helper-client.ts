@@ -71,8 +71,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       expireFacts();
       return result;
     });
-    const said = action === 'check' ? 'Checking for updates. This can take a few minutes' : 'Starting the run';
-    return (await waitBriefly(pending)) ?? { said };
+    const notice = action === 'check' ? 'Checking for updates. This can take a few minutes' : 'Starting the run';
+    return (await waitBriefly(pending)) ?? { said: notice };
   };
 
   const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {

@@ -802,12 +802,12 @@ test('history verify names every untrustworthy journal and exits 3', async () =>
 
 test('pause and stop signal the active run, and report when there is none', async () => {
   const reported: string[] = [];
-  const tellRun = (action: string) => {
+  const recordControlRequest = (action: string) => {
     reported.push(action);
     return Promise.resolve('told' as const);
   };
-  assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: tellRun } })).exit, 0);
-  assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: tellRun } })).exit, 0);
+  assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
+  assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
   assert.deepEqual(reported, ['pause', 'stop']);
   const idle = { ...stored(paused), sendControlRequest: () => Promise.resolve('idle' as const) };
   const { exit, err } = await runFakeCli(['pause'], { actions: idle });

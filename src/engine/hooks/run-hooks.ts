@@ -174,11 +174,11 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
 function listDueAfterCalls(context: RunContext): HookCall[] {
   const { loans, hooks } = context.state();
   const journaled = loans.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
-  const toldAboutPause = hooks
+  const ranAtPause = hooks
     .filter((execution) => execution.outcome === 'paused' && findLastHookExecution(execution, context) === execution)
     .filter((execution) => Object.hasOwn(context.runtime.config.hooks, execution.hook) && findJournaled(execution, context) === undefined)
     .map(({ hook, phase, subject, command, timeoutMs }) => ({ hook, phase, subject, command, timeoutMs }));
-  return [...toldAboutPause.reverse(), ...journaled];
+  return [...ranAtPause.reverse(), ...journaled];
 }
 
 /**
