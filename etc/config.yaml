@@ -398,7 +398,7 @@
 #  reboot: 30
 
 #   Time after which a run does not begin work on another node (pauses are not counted), in minutes.
-#   (whole number, 1 to 1440)
+#   (whole number, 1 to 43200)
 #  run: 1440
 
 #   Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its

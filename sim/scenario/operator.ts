@@ -20,7 +20,7 @@ export function createSimOperator(config: RawConfig): (context: FaultContext, en
   return (context, ending) => {
     const code = 'code' in ending ? ending.code : undefined;
     const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
-    const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? ''];
+    const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
   };
@@ -35,10 +35,11 @@ function dropDeletedGuests(config: RawConfig, world: World): RawConfig | undefin
 }
 
 /** The configuration changes that some pauses recommend. */
-const configEditsByPauseCode: Readonly<Record<string, RawConfig>> = {
+const configEditsByPauseCode: Readonly<Record<string, (config: RawConfig) => RawConfig>> = {
   // The operator has inspected the error and decided that it is harmless.
-  'rejoin.kernel-error': { kernel_errors: 'warn' },
-  'trial.failed': { new_kernel: 'boot' },
+  'rejoin.kernel-error': () => ({ kernel_errors: 'warn' }),
+  'trial.failed': () => ({ new_kernel: 'boot' }),
+  'run.deadline': ({ deadlines }) => ({ deadlines: { ...(deadlines as RawConfig | undefined), run: 14 * 24 * 60 } }),
 };
 
 /** Repairs the damage that sweeps and seeds can cause, such as a full disk, an interrupted dpkg or a guest lost during a move. */

@@ -396,7 +396,7 @@ const keysSchema = z.strictObject({
       upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
       update: minutesKey(20, 'Time after which the `update` command of a guest or machine is stopped and counts as failed'),
       reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
-      run: minutesKey(1440, 'Time after which a run does not begin work on another node (pauses are not counted)'),
+      run: integerKey(1440, 1, 43_200, 'Time after which a run does not begin work on another node (pauses are not counted), in minutes.'),
       rejoin: minutesKey(
         20,
         'Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its guests is not counted)',
