@@ -12,7 +12,9 @@ export async function renderFirstRunPage(): Promise<string> {
     const [, argv] = /^```console\n\$ proxroll (.*)/.exec(part) ?? [];
     parts.push(argv === undefined ? part : `\`\`\`console\n$ proxroll ${argv}\n${await captureOutput(service, argv.split(' '))}\n\`\`\`\n`);
   }
-  return keepFileIfOnlyNumbersDiffer('docs/first-run.md', parts.join(''));
+  // The simulated program reports a fixed version, whereas the page shows the version that it is shipped with.
+  const { version } = JSON.parse(readRepositoryFile('package.json')) as { version: string };
+  return keepFileIfOnlyNumbersDiffer('docs/first-run.md', parts.join('')).replace(/, proxroll \d+\.\d+\.\d+/, `, proxroll ${version}`);
 }
 
 async function captureOutput(service: SimulatedProgram, argv: readonly string[]): Promise<string> {

@@ -34,13 +34,14 @@ export const docGenerators: Readonly<Record<string, () => string | Promise<strin
 
 /** The reference lists the keys by topic. Keys that are in no group appear under "Rarely needed". */
 const keyGroups: readonly (readonly [title: string, keys: readonly string[]])[] = [
-  ['When', ['windows', 'time_zone', 'excluded_nodes', 'hold_paths']],
+  ['When', ['schedule', 'windows', 'time_zone', 'timer', 'after_first_node', 'excluded_nodes', 'hold_paths']],
   [
     'What is installed, and reboots',
     ['upgrade', 'upgrade_also', 'allow_removals', 'clean_up', 'reboot', 'reboot_by', 'reboot_by_node', 'new_kernel'],
   ],
   ['Guests', ['guests', 'return_guests', 'backups']],
   ['Machines', ['machines', 'certificates', 'exporters', 'prometheus', 'alertmanager']],
+  ['Hooks', ['hooks']],
   ['Messages', ['receivers', 'announce_runs', 'web_address', 'metrics']],
   ['Limits', ['limits', 'deadlines', 'attempts']],
 ];
@@ -71,7 +72,7 @@ function renderKeyTable(title: string, names: readonly string[]): string {
   const row = ({ path, description, defaultValue, group }: ConfigKeyInfo) =>
     `| \`${path.join('.')}\` | ${group ? '' : `\`${formatInlineYaml(defaultValue)}\``} | ${cell(description)} |`;
   const rows = names.flatMap((name) => listConfigKeys().filter(({ path }) => path[0] === name)).map(row);
-  return `## ${title}\n\n| key | default | |\n| --- | --- | --- |\n${rows.join('\n')}\n`;
+  return `## ${title}\n\n| key | default | meaning |\n| --- | --- | --- |\n${rows.join('\n')}\n`;
 }
 
 function renderExampleConfig(): string {
