@@ -5,39 +5,60 @@ import { faultProofs } from './trouble/proofs.ts';
 
 type Variant = readonly [suite: Suite, ...options: readonly string[]];
 
+/** What a proof needs from the machine. `prove-all` prints the duration and CPU time of each proof, and rough values are enough. */
+export interface ProofCost {
+  readonly minutes: number;
+  /** The average number of cores that the proof keeps busy. */
+  readonly cores: number;
+  readonly memoryGib: number;
+}
+
+/** The cost of one run over three nodes. */
+const defaultCost: ProofCost = { minutes: 4, cores: 0.5, memoryGib: 1 };
+
 interface Proof {
   readonly usage: string;
   readonly summary: string;
   /** The variants that a release runs. The type requires at least one. */
   readonly variants: readonly [Variant, ...Variant[]];
+  /** The values that differ from `defaultCost`. */
+  readonly cost?: Partial<ProofCost>;
 }
 
 const bothSuites: Proof['variants'] = [['trixie'], ['bookworm']];
 const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(({ name }): Variant => ['trixie', '--only', name]);
 
-/** The longest proofs come first, so that the last ones to finish are short. */
 export const proofCatalog = {
   ceph: {
     usage: 'DEB [--only NAME,...]',
     summary: `real Ceph with a client that keeps writing: ${cephProofParts.join(', ')}`,
     variants: [['trixie']],
+    cost: { minutes: 23, cores: 1, memoryGib: 3 },
   },
   machines: {
     usage: 'DEB',
     summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',
     variants: [['trixie'], ['trixie', '--nodes', '1']],
+    cost: { minutes: 12, memoryGib: 1.5 },
   },
   patching: {
     usage: 'DEB',
     summary: 'patches real Debian guests while proxroll is killed repeatedly',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
+    cost: { minutes: 10, cores: 0.75, memoryGib: 2 },
   },
   'update-commands': {
     usage: 'DEB',
     summary: 'update commands that succeed, break a service and hang in real Debian guests',
     variants: [['trixie']],
+    cost: { minutes: 3 },
   },
-  systems: { usage: 'DEB', summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf", variants: [['trixie']] },
+  systems: {
+    usage: 'DEB',
+    summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf",
+    variants: [['trixie']],
+    cost: { minutes: 8, cores: 1, memoryGib: 2 },
+  },
   'patched-guests': { usage: 'DEB', summary: 'three nodes and their guests, patched in one run', variants: bothSuites },
   handover: {
     usage: 'DEB [--previous DEB]',
@@ -49,6 +70,7 @@ export const proofCatalog = {
     usage: '[--record]',
     summary: "boots working and broken kernels with proxroll's kexec commands in an emulated machine",
     variants: bothSuites,
+    cost: { minutes: 5, cores: 1.5, memoryGib: 2 },
   },
   run: {
     usage: 'DEB [--ssh-user USER] [--figures FILE]',
@@ -74,21 +96,25 @@ export const proofCatalog = {
     usage: '[--record]',
     summary: 'which boot loaders clear a one-time boot entry before booting it, in an emulated machine',
     variants: bothSuites,
+    cost: { minutes: 5, cores: 1 },
   },
   updates: {
     usage: 'DEB',
     summary: 'follows CVEs from pending to running, and shows a held, an excluded and an unreachable node',
     variants: [['trixie']],
+    cost: { minutes: 3 },
   },
   alertmanager: {
     usage: 'DEB',
     summary: 'a real Alertmanager stays silent about planned reboots, and alerts for a node that stays down',
     variants: [['trixie']],
+    cost: { minutes: 5 },
   },
   'soft-reboot': {
     usage: 'DEB',
     summary: 'upgrades only libc6, so the nodes restart userspace and keep their kernels running',
     variants: [['trixie']],
+    cost: { minutes: 3 },
   },
   devices: {
     usage: 'DEB',
@@ -99,21 +125,25 @@ export const proofCatalog = {
     usage: 'DEB',
     summary: 'certificates signed by a real openssl and served by a real nginx, including a server that fails to reload',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
+    cost: { minutes: 3 },
   },
   exporters: {
     usage: 'DEB',
     summary: "Debian's own exporter on a node and another machine, scraped by a real Prometheus",
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
+    cost: { minutes: 3 },
   },
   hooks: {
     usage: 'DEB',
     summary: "real hooks across the local node's reboot, including ones that hang, flood their output or leave children",
     variants: [['trixie', '--nodes', '1']],
+    cost: { minutes: 3 },
   },
   rehearse: {
     usage: 'DEB',
     summary: 'verifies that proxroll rehearse predicts the run on the booted cluster and changes nothing',
     variants: [['trixie']],
+    cost: { minutes: 3 },
   },
 } as const satisfies Readonly<Record<string, Proof>>;
 
@@ -123,6 +153,7 @@ export interface ProofRun {
   readonly proof: ProofName;
   readonly suite: Suite;
   readonly options: readonly string[];
+  readonly cost: ProofCost;
 }
 
 export function isProofName(name: string): name is ProofName {
@@ -159,5 +190,8 @@ export function drawChangeRuns(seed: number): readonly ProofRun[] {
 }
 
 function toRun(proof: ProofName, suite: Suite, ...options: readonly string[]): ProofRun {
-  return { proof, suite, options };
+  const entry: Proof = proofCatalog[proof];
+  const cost = { ...defaultCost, ...entry.cost };
+  const isSingleNode = options.join(' ').includes('--nodes 1');
+  return { proof, suite, options, cost: isSingleNode ? { ...cost, minutes: cost.minutes / 2 } : cost };
 }

@@ -6,9 +6,10 @@ import { parseArgs } from 'node:util';
 import { proofCatalog, drawChangeRuns, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
 import { cephProofParts } from './ceph/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
-import { listAbandonedLabRuns, createLabRun, readCpuTimeMs, removeLabRun } from './isolation/lab-run.ts';
+import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
 import { buildPreviousReleasePackage } from './previous-release.ts';
 import { prepareBaseFileSystem } from './rootfs.ts';
+import { readMachineCapacity, runProofsWithinCapacity } from './cli/scheduler.ts';
 import { openHostShell } from './cli/shell.ts';
 import { isDebianSuite } from './suite.ts';
 import { LabUnavailableError, prepareTools, type LabTools } from './tools.ts';
@@ -47,7 +48,7 @@ async function main(): Promise<number> {
       ceph: { type: 'boolean', default: false },
       only: { type: 'string', default: '' },
       seed: { type: 'string' },
-      'at-once': { type: 'string', default: '2' },
+      'at-once': { type: 'string' },
     },
   });
   const nodes = Number(values.nodes);
@@ -64,13 +65,13 @@ async function main(): Promise<number> {
     ...(user === undefined ? {} : { sshUser: user }),
     only: values.only.split(',').filter((name) => name !== ''),
     seed: Number(values.seed ?? randomInt(1, 1_000_000)),
-    atOnce: Number(values['at-once']),
+    ...(values['at-once'] === undefined ? {} : { atOnce: Number(values['at-once']) }),
     record: values.record,
     ceph: values.ceph,
     ...(values.previous === undefined ? {} : { previous: resolve(values.previous) }),
     ...(values.figures === undefined ? {} : { figures: resolve(values.figures) }),
   };
-  if (!isValidSelection(request) || !(request.seed > 0) || !(request.atOnce >= 1)) return printUsageError();
+  if (!isValidSelection(request) || !(request.seed > 0) || !((request.atOnce ?? 1) >= 1)) return printUsageError();
   const labRun = getCurrentLabRun();
   return labRun === undefined ? runOutsideNamespaces(request) : runInsideNamespaces(request, labRun);
 }
@@ -90,16 +91,15 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
       : request.command === 'prove-all'
         ? listReleaseRuns(request.only)
         : undefined;
-  const needed = runs?.map(({ proof, suite }) => ({ ...request, command: proof, suite })) ?? [request];
   const tools = await prepareTools();
-  await Promise.all([...new Set(needed.map(({ suite }) => suite))].map((suite) => prepareBaseFileSystem(suite, tools)));
-  for (const each of needed) await downloadProofDependencies(each, tools);
+  await Promise.all([...new Set((runs ?? [request]).map(({ suite }) => suite))].map((suite) => prepareBaseFileSystem(suite, tools)));
+  if (runs === undefined) await downloadProofDependencies(request, tools);
   await removeAbandonedLabs();
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
   if (request.command === 'trouble') return runFaultProofs(request, stop.signal);
   if (runs === undefined) return (await runInNewLab(process.argv.slice(2), stop.signal)).exitCode;
-  return runProofs(runs, request, stop.signal);
+  return runProofs(runs, request, tools, stop.signal);
 }
 
 /** Downloads what this proof needs in addition to the base file system. */
@@ -139,48 +139,57 @@ async function downloadProofDependencies({ command, suite, previous, ceph }: Lab
 }
 
 /**
- * Runs the proofs and then prints one line for each. build.sh repeats the failed lines at the end, after the details have
- * scrolled away.
+ * Runs the proofs, and prints a line as each one finishes and a summary at the end. build.sh repeats the failed lines of the summary, after
+ * the details have scrolled away.
  */
-async function runProofs(wanted: readonly ProofRun[], request: LabRequest, stop: AbortSignal): Promise<number> {
-  const ends: string[] = [];
+async function runProofs(wanted: readonly ProofRun[], request: LabRequest, tools: LabTools, stop: AbortSignal): Promise<number> {
+  const summary: string[] = [];
   let failed = 0;
-  const waiting = [...wanted];
   const shared = ['--seed', String(request.seed), ...(request.previous === undefined ? [] : ['--previous', request.previous])];
-  const work = async () => {
-    for (let next = waiting.shift(); next !== undefined && !stop.aborted; next = waiting.shift()) {
-      const options = ['--suite', next.suite, ...next.options];
-      const startedMs = Date.now();
-      const { exitCode, workedMs } = await runInNewLab([next.proof, request.deb, ...options, ...shared], stop, 'shown when it is over');
-      const [took, worked] = [Date.now() - startedMs, workedMs].map((ms) => Math.round(ms / 1_000));
-      const proof = `lab ${next.proof} ${options.join(' ')}: ${took} s, ${worked} s of work`;
-      if (exitCode !== 0) failed++;
-      ends.push(exitCode === 0 ? `  ok      ${proof}` : `  FAILED  ${proof}, exit code ${exitCode}`);
-    }
+  const runProof = async ({ proof, suite, options: variant }: ProofRun) => {
+    const options = ['--suite', suite, ...variant];
+    const startedMs = Date.now();
+    const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite }, tools)
+      .then(() => runInNewLab([proof, request.deb, ...options, ...shared], stop, 'shown when it is over'))
+      .catch(reportLabFailure);
+    const [took, worked] = [Date.now() - startedMs, workedMs].map((ms) => Math.round(ms / 1_000));
+    const result = `lab ${proof} ${options.join(' ')}: ${took} s, ${worked} s of work`;
+    const line = exitCode === 0 ? `  ok      ${result}` : `  FAILED  ${result}, exit code ${exitCode}`;
+    if (exitCode !== 0) failed++;
+    summary.push(line);
+    console.log(`proof ${summary.length} of ${wanted.length}:${line}`);
   };
-  // The few proofs of a change mostly wait, so they all run at once. A release also has emulators and proofs that depend on timing.
-  await Promise.all(Array.from({ length: request.command === 'prove' ? wanted.length : request.atOnce }, work));
+  // The few proofs of a change mostly wait, so they all run at once.
+  if (request.command === 'prove') await Promise.all(wanted.map(runProof));
+  else await runProofsWithinCapacity(wanted, await readMachineCapacity(request.atOnce), stop, runProof);
   if (stop.aborted) return 130;
-  console.log(`\n${ends.join('\n')}`);
+  console.log(`\n${summary.join('\n')}`);
   return failed === 0 ? 0 : 1;
 }
 
-async function runInNewLab(
+interface LabResult {
+  readonly exitCode: number;
+  readonly workedMs: number;
+}
+
+function runInNewLab(
   args: readonly string[],
   stop: AbortSignal,
   output: 'shown as it goes' | 'shown when it is over' = 'shown as it goes',
-): Promise<{ readonly exitCode: number; readonly workedMs: number }> {
-  const labRun = await createLabRun();
-  const path = join(labRun.folder, 'output');
-  const outputFile = output === 'shown as it goes' ? undefined : await open(path, 'w+');
-  try {
-    const exitCode = await runInLabNamespaces(labRun, args, stop, outputFile?.fd);
+): Promise<LabResult> {
+  return withLabRun(async (labRun) => {
+    const path = join(labRun.folder, 'output');
+    const outputFile = output === 'shown as it goes' ? undefined : await open(path, 'w+');
+    const exitCode = await runInLabNamespaces(labRun, args, stop, outputFile?.fd).finally(() => outputFile?.close());
     if (outputFile !== undefined) process.stdout.write(await readFile(path, 'utf8'));
     return { exitCode, workedMs: await readCpuTimeMs(labRun) };
-  } finally {
-    await outputFile?.close();
-    await removeLabRun(labRun);
-  }
+  });
+}
+
+function reportLabFailure(error: unknown): LabResult {
+  if (!(error instanceof LabUnavailableError)) console.error(error);
+  console.log(`  FAILED  the lab: ${(error instanceof Error ? error.message : String(error)).trim().replace(/\s*\n\s*/g, ' / ')}`);
+  return { exitCode: 1, workedMs: 0 };
 }
 
 /** Imports the proofs only now, so that `clean` and `shell` work even if a proof is broken. */
@@ -190,10 +199,7 @@ async function runInsideNamespaces(request: LabRequest, labRun: LabRun): Promise
 }
 
 async function removeAbandonedLabs(): Promise<number> {
-  for (const labRun of await listAbandonedLabRuns()) {
-    await removeLabRun(labRun);
-    console.log(`removed ${labRun.name}, left by a killed run`);
-  }
+  for (const { name } of await removeAbandonedLabRuns()) console.log(`removed ${name}, left by a killed run`);
   return 0;
 }
 
@@ -207,7 +213,5 @@ process.umask(0o022);
 try {
   process.exit(await main());
 } catch (error) {
-  if (!(error instanceof LabUnavailableError)) console.error(error);
-  console.log(`  FAILED  the lab: ${(error instanceof Error ? error.message : String(error)).trim().replace(/\s*\n\s*/g, ' / ')}`);
-  process.exit(1);
+  process.exit(reportLabFailure(error).exitCode);
 }

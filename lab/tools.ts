@@ -16,6 +16,7 @@ const packages = ['mmdebstrap', 'systemd-container', 'libsystemd-shared', 'apt-u
 const requiredPrograms: readonly (readonly [program: string, debianPackage: string])[] = [
   ['apt-get', 'apt'],
   ['dpkg-deb', 'dpkg'],
+  ['flock', 'util-linux'],
   ['ip', 'iproute2'],
   ['mount', 'mount'],
   ['nsenter', 'util-linux'],

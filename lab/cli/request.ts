@@ -20,6 +20,6 @@ export interface LabRequest {
   readonly ceph?: boolean;
   /** The seed that chooses the random moments at which faults are injected. */
   readonly seed: number;
-  /** The number of proofs that run at the same time. */
-  readonly atOnce: number;
+  /** The maximum number of proofs that run at the same time. */
+  readonly atOnce?: number;
 }

@@ -2,8 +2,8 @@
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runInLabNamespaces } from '../isolation/namespaces.ts';
-import { createLabRun, removeLabRun } from '../isolation/lab-run.ts';
-import { printHeading, printSection, formatSeconds, formatTable } from '../verification/report.ts';
+import { withLabRun } from '../isolation/lab-run.ts';
+import { printHeading, printSection, formatSeconds, formatTable, formatVerdicts } from '../verification/report.ts';
 import { exists } from '../tools.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { findFaultProof, faultProofs } from './proofs.ts';
@@ -15,8 +15,8 @@ export interface FaultProofRequest {
   /** The names of the proofs to run. An empty list runs all of them. */
   readonly only: readonly string[];
   readonly seed: number;
-  /** The number of labs that run at the same time. */
-  readonly atOnce: number;
+  /** The number of labs that run at the same time. The default is two. */
+  readonly atOnce?: number;
 }
 
 interface FaultProofResult {
@@ -35,14 +35,15 @@ export function findUnknownFaultProofs(only: readonly string[]): readonly string
 /** Runs the selected proofs and returns the exit code. */
 export async function runFaultProofs(request: FaultProofRequest, stop: AbortSignal): Promise<number> {
   const names = faultProofs.map(({ name }) => name).filter((name) => request.only.length === 0 || request.only.includes(name));
+  const { atOnce = 2 } = request;
   const waiting = [...names];
   const results: FaultProofResult[] = [];
   const beganMs = Date.now();
   const work = async () => {
     for (let name = waiting.shift(); name !== undefined && !stop.aborted; name = waiting.shift())
-      results.push(await runFaultProofInNewLab(name, request, stop, names.length > 1 && request.atOnce > 1));
+      results.push(await runFaultProofInNewLab(name, request, stop, names.length > 1 && atOnce > 1));
   };
-  await Promise.all(Array.from({ length: request.atOnce }, work));
+  await Promise.all(Array.from({ length: atOnce }, work));
   if (stop.aborted) return 130;
   printSummary(
     names.flatMap((name) => results.filter((each) => each.name === name)),
@@ -62,7 +63,7 @@ export async function proveFaultInCurrentLab(name: string, labRun: LabRun, deb: 
   printHeading(`trouble ${name}: ${proof.title}`);
   const prove = await proof.prove();
   const verdicts = await prove({ labRun, deb, seed });
-  printSection(`obligations of ${name}`, formatVerdictLines(verdicts));
+  printSection(`obligations of ${name}`, formatVerdicts(verdicts));
   await writeFile(join(labRun.folder, verdictsFileName), JSON.stringify(verdicts));
   return verdicts;
 }
@@ -72,23 +73,20 @@ export async function proveFaultInCurrentLab(name: string, labRun: LabRun, deb: 
  *
  * @param bufferOutput Whether to print the output only at the end, because other proofs run at the same time.
  */
-async function runFaultProofInNewLab(
+function runFaultProofInNewLab(
   name: string,
   { deb, seed }: FaultProofRequest,
   stop: AbortSignal,
   bufferOutput: boolean,
 ): Promise<FaultProofResult> {
-  const labRun = await createLabRun();
-  const beganMs = Date.now();
-  const outputFile = bufferOutput ? await open(join(labRun.folder, 'output'), 'w+') : undefined;
-  try {
-    const exitCode = await runInLabNamespaces(labRun, ['trouble', deb, '--only', name, '--seed', String(seed)], stop, outputFile?.fd);
+  return withLabRun(async (labRun) => {
+    const beganMs = Date.now();
+    const outputFile = bufferOutput ? await open(join(labRun.folder, 'output'), 'w+') : undefined;
+    const args = ['trouble', deb, '--only', name, '--seed', String(seed)];
+    const exitCode = await runInLabNamespaces(labRun, args, stop, outputFile?.fd).finally(() => outputFile?.close());
     if (outputFile !== undefined) process.stdout.write(await readFile(join(labRun.folder, 'output'), 'utf8'));
     return { name, tookMs: Date.now() - beganMs, verdicts: await readVerdicts(labRun, exitCode) };
-  } finally {
-    await outputFile?.close();
-    await removeLabRun(labRun);
-  }
+  });
 }
 
 async function readVerdicts(labRun: LabRun, exitCode: number): Promise<readonly Verdict[]> {
@@ -109,9 +107,5 @@ function printSummary(results: readonly FaultProofResult[], tookMs: number): voi
   const broken = results.flatMap(({ name, verdicts }) =>
     verdicts.filter((each) => !each.held).map((each) => ({ ...each, obligation: `${name}: ${each.obligation}` })),
   );
-  if (broken.length > 0) printSection('what did not hold', formatVerdictLines(broken));
-}
-
-function formatVerdictLines(verdicts: readonly Verdict[]): string {
-  return verdicts.map(({ obligation, held, seen }) => `  ${held ? 'ok' : 'not ok'}  ${obligation}${held ? '' : `: ${seen}`}`).join('\n');
+  if (broken.length > 0) printSection('what did not hold', formatVerdicts(broken));
 }
