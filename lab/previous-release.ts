@@ -1,5 +1,5 @@
 /** This file builds the package of the previous release from its commit, using that commit's `build.sh`. */
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { tryCommand, run } from './command.ts';
@@ -20,9 +20,20 @@ export async function buildPreviousReleasePackage(): Promise<string> {
   const folder = join(root, 'build/previous-release');
   const deb = join(folder, name);
   if (await exists(deb)) return deb;
-  const [tree, archive] = [join(folder, 'tree'), join(folder, 'tree/source.tar')];
-  await rm(tree, { recursive: true, force: true });
-  await mkdir(tree, { recursive: true });
+  await mkdir(folder, { recursive: true });
+  // Several labs may build the package at the same time, so each has its own tree.
+  const tree = await mkdtemp(join(folder, 'tree-'));
+  try {
+    await buildPackageIn(tree);
+    await rename(join(tree, name), deb);
+  } finally {
+    await rm(tree, { recursive: true });
+  }
+  return deb;
+}
+
+async function buildPackageIn(tree: string): Promise<void> {
+  const archive = join(tree, 'source.tar');
   const { exitCode, stderr } = await tryCommand(['git', 'archive', `--output=${archive}`, previous.commit], { cwd: root });
   if (exitCode !== 0)
     throw new LabUnavailableError(
@@ -31,7 +42,4 @@ export async function buildPreviousReleasePackage(): Promise<string> {
   console.log(`building the package of ${previous.version}`);
   await run(['tar', '--extract', `--file=${archive}`], { cwd: tree });
   await run(['./build.sh', 'package'], { cwd: tree });
-  await rename(join(tree, name), deb);
-  await rm(tree, { recursive: true });
-  return deb;
 }

@@ -65,6 +65,8 @@ export async function downloadSuitePackages(archives: string, suite: Suite, pack
   const sources = join(archives, 'sources.list');
   await writeFile(sources, `deb ${await findDebianMirror()} ${suite} main\n`);
   const own = [...asRoot, '-o', `Dir::Etc::SourceList=${sources}`, '-o', 'Dir::Etc::SourceParts=-', '-o', `Dir::State::Lists=${lists}`];
+  // apt's binary caches belong to the machine, and are shared with other labs that download from another release.
+  own.push('-o', 'Dir::Cache::pkgcache=', '-o', 'Dir::Cache::srcpkgcache=');
   await run(['apt-get', ...own, 'update']);
   await run(['apt-get', ...own, 'download', ...packages.map((name) => `${name}/${suite}`)], { cwd: archives });
 }
