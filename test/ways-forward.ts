@@ -142,6 +142,8 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'reboot.refused': { repair: 'systemd-inhibit --list' },
   'reboot.deadline': { repair: 'Check the console' },
   'reboot.old-kernel': { repair: 'proxmox-boot-tool kernel pin' },
+  'node.drained': { repair: 'proxroll undrain NODE' },
+  'undrain.not-ready': { repair: 'repeat `proxroll undrain NODE`' },
   'rejoin.deadline': [
     {
       scenario: { nodes: { pve2: { links: ['vmbr0', 'enp1s0f0'] } }, ...atReboot({ 'returns-without-link': 'enp1s0f0' }) },

@@ -467,5 +467,10 @@ function findTimeZoneByCity(city: string): string | undefined {
   return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));
 }
 
-export type Config = z.infer<typeof configSchema> & WithConfigSource;
+type WithManualNode = {
+  /** The node that `proxroll drain` empties. The engine sets this for a drain run; it is not a key of the configuration file. */
+  readonly manualNode?: string;
+};
+
+export type Config = z.infer<typeof configSchema> & WithConfigSource & WithManualNode;
 export type { GuestPolicy } from '../model/guests/evacuation-method.ts';

@@ -207,6 +207,7 @@ function reduceEvent(
         phase: 'paused',
         pauses: state.phase === 'paused' ? pauses : [...pauses, { startedAtMs: at }],
         paused: { ...reason, atMs: at },
+        ...(event.code === 'node.drained' ? { drainedAtMs: at } : {}),
       };
     }
     case 'run.finished':

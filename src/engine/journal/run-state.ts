@@ -23,6 +23,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly paused?: RecordedPause;
   /** True if the run waited for a later maintenance window, so the available packages may have changed since it was planned. */
   readonly waitedForWindow?: true;
+  /** The time at which a drain run reported its node as safe to work on. It stays set after `proxroll undrain`. */
+  readonly drainedAtMs?: number;
   readonly pauses: readonly TimeInterval[];
   readonly plan?: Plan;
   readonly waves: readonly PlannedStepGroup[];

@@ -17,6 +17,8 @@ export interface Plan {
   readonly moves?: MigrationPlanSummary;
   /** The hooks that the run will call. The list is missing if there are none. */
   readonly hooks?: readonly PlannedHook[];
+  /** The node that `proxroll drain` empties for manual maintenance. It is missing in the plans of all other runs. */
+  readonly manualNode?: string;
 }
 
 /** The plan for one node. Whether the node reboots is decided again after its upgrade. */

@@ -37,6 +37,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   'apk-refresh': 'refreshing package lists',
   'dnf-refresh': 'refreshing package lists',
   'maintenance-on': 'entering HA maintenance mode',
+  manual: 'handing it over for manual maintenance',
   'guard-off': 'removing the reboot alert',
   rejoin: 'waiting until it is healthy again',
   'keep-kernel': 'making the new kernel the default',

@@ -61,6 +61,8 @@ export interface RebootStep extends StepWithKind<'reboot'> {
   /** The faster reboot methods that the configuration allows but that are not used, each with the reason. */
   readonly insteadOf?: readonly { readonly by: FastRebootMethod; readonly why: string }[];
 }
+/** Hands the drained node over to the administrator. The run stays paused at this step until `proxroll undrain`. */
+export type ManualMaintenanceStep = StepWithKind<'manual'>;
 /** Configures the boot loader to start the new kernel only once, so that a power cycle returns the node to the current kernel. */
 export interface BootKernelOnceStep extends StepWithKind<'try-kernel'> {
   readonly trial: KernelTrialBoot;
@@ -179,6 +181,7 @@ export type NodeStep =
   | UpgradeStep
   | BootKernelOnceStep
   | RebootStep
+  | ManualMaintenanceStep
   | WaitForNodeRecoveryStep
   | MakeKernelDefaultStep
   | UnsetNooutStep

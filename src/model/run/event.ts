@@ -39,6 +39,8 @@ export type RunEvent =
        * the nodes that need it (`upgrade: none`).
        */
       readonly rebootOnly?: 'all' | 'due';
+      /** If this is set, the run only drains this node for manual maintenance (`proxroll drain`). */
+      readonly manualNode?: string;
       readonly findings?: readonly Finding[];
       /** The findings that were accepted for this run (`--accept`). */
       readonly accepted?: readonly AcceptedFinding[];

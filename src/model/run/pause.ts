@@ -38,6 +38,8 @@ const traitsByPauseCode = {
   'reboot.refused': {},
   'reboot.deadline': {},
   'reboot.old-kernel': {},
+  'node.drained': { severity: 'info' },
+  'undrain.not-ready': {},
   'rejoin.deadline': {},
   'rejoin.kernel-error': {},
   'return.deadline': {},

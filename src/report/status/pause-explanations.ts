@@ -118,6 +118,17 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     fix: 'Check whether a kernel is pinned or an EFI partition was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: `proxmox-boot-tool kernel pin VERSION`.',
     more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, run `proxroll cancel`. To use the new one, select it in the boot menu of the node and resume.',
   },
+  'node.drained': {
+    means:
+      '`proxroll drain` has emptied a node, and it is safe to work on it, reboot it or power it off. No other run starts until the node is back in service.',
+    fix: 'When your work is done and the node is up, run `proxroll undrain NODE`.',
+    more: 'HA maintenance mode and `noout` stay set across reboots. `proxroll cancel` also ends the maintenance, but does not verify the node first.',
+  },
+  'undrain.not-ready': {
+    means:
+      '`proxroll undrain` found that the node is offline, that dpkg has unfinished packages, or that the node has not rebooted since its upgrade to a new release. The node is still drained.',
+    fix: 'Start the node, repair dpkg or reboot, as the pause message says. Then repeat `proxroll undrain NODE`.',
+  },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
     fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. When the node is healthy, resume the run. If something is gone for good, such as an interface, a pool or a Ceph daemon, accept that with the `proxroll resume --accept` command in the pause message.',

@@ -5,6 +5,7 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 export type PreflightScope =
   /**
@@ -45,6 +46,8 @@ export interface PreflightContext {
   readonly cluster: ClusterState;
   readonly config: Config;
   readonly scope: PreflightScope;
+  /** The node that `proxroll drain` empties for manual maintenance. It is missing for all other runs. */
+  readonly manualNode?: string;
   /**
    * The nodes to check. At the start of a run these are all nodes to be patched; later, the list holds only the node that is patched next.
    */
@@ -79,6 +82,7 @@ export function createPreflightContext(cluster: ClusterState, config: Config, sc
     cluster,
     config,
     scope,
+    ...omitUndefined({ manualNode: config.manualNode }),
     checkedNodes: inQuestion,
     hosts: inQuestion.flatMap(toReachableNode),
     allHosts: cluster.nodes.flatMap(toReachableNode),

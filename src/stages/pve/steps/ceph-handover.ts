@@ -16,7 +16,7 @@ import {
   type CephDaemon,
 } from '../../../model/cluster/ceph.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { RebootStep } from '../../../model/plan/step.ts';
+import type { RebootStep, Step } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { activeCephManagerQuery, cephFsQuery, failOverCephDaemon } from '../clients/ceph/daemons.ts';
@@ -52,10 +52,24 @@ export async function handOverCephDaemons(step: RebootStep, cluster: ClusterStat
 }
 
 /**
+ * Asks Ceph whether it can spare the node's OSDs and monitors, without stopping them.
+ *
+ * @throws PauseError
+ */
+export async function assertCephCanSpareNode(step: Step, cluster: ClusterState, context: RunContext): Promise<void> {
+  const ceph = findPresentCeph(cluster);
+  const running = ceph === undefined ? [] : listRunningCephDaemons(ceph).filter(({ host }) => host === step.node);
+  const osds = running.flatMap(({ type, id }) => (type === 'osd' ? [Number(id)] : []));
+  const monitors = running.filter(({ type }) => type === 'mon');
+  if (osds.length > 0) await assertOsdsSafeToStop(step.node, osds, context, 'reboot.unsafe');
+  if (monitors.length > 0) await assertMonitorsSafeToStop(step, monitors, context);
+}
+
+/**
  * Pauses the run if Ceph would lose quorum without the node's monitors. Stopping and failing over the other daemons can take minutes,
  * during which another monitor may have failed. The check is retried briefly, so that a monitor election does not pause the run.
  */
-async function assertMonitorsSafeToStop(step: RebootStep, monitors: readonly CephDaemon[], context: RunContext): Promise<void> {
+async function assertMonitorsSafeToStop(step: Step, monitors: readonly CephDaemon[], context: RunContext): Promise<void> {
   const query = daemonOkToStopQuery(
     'mon',
     monitors.map(({ id }) => id),
@@ -150,7 +164,7 @@ async function warnAboutStall(node: string, problem: string, context: RunContext
  * @returns The problem that remains at the timeout, or `undefined` if there is none.
  */
 async function pollUntilNoProblem(
-  step: RebootStep,
+  step: Step,
   timeoutMs: number,
   context: RunContext,
   findProblem: () => Promise<string | undefined>,

@@ -16,6 +16,7 @@ import { rebootHandler } from './reboot.ts';
 import { waitForNodeRejoinHandler } from './rejoin.ts';
 import { returnGuestsHandler } from './return-guests.ts';
 import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
+import { manualMaintenanceHandler } from './manual-maintenance.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
@@ -40,6 +41,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
   'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
+  manual: manualMaintenanceHandler,
   rejoin: waitForNodeRejoinHandler,
   'keep-kernel': makeNewKernelDefaultHandler,
   return: returnGuestsHandler,

@@ -68,11 +68,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   },
   // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
   // right before the reboot is requested.
-  dependencies: ({ node }, _before, context) => {
-    const seen = context.getClusterState();
-    const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
-    return readStorageDependencies([nodeToMachineIdentity(getNodeOrThrow(seen, node)), ...guests.map(guestToMachineIdentity)], context);
-  },
+  dependencies: ({ node }, _before, context) => readNodeDependencies(node, context),
   run: async (step, { bootId }, context) => {
     const { id, node, trial, by } = step;
     let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
@@ -179,6 +175,27 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     },
   }),
 };
+
+/** Reads what depends on the node, or on the guests that go down with it. */
+export function readNodeDependencies(node: string, context: RunContext): ReturnType<typeof readStorageDependencies> {
+  const seen = context.getClusterState();
+  const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
+  return readStorageDependencies([nodeToMachineIdentity(getNodeOrThrow(seen, node)), ...guests.map(guestToMachineIdentity)], context);
+}
+
+/**
+ * Applies the last checks of a reboot to a node that the administrator will take down.
+ *
+ * @returns The cluster state that passed the checks.
+ * @throws PauseError
+ */
+export async function assertNodeMayGoDown(node: string, context: RunContext): Promise<ClusterState> {
+  await context.refreshClusterState();
+  const cluster = await assertSafeToReboot(node, context);
+  const { processes } = await readPreRebootState(node, context);
+  await assertNodeEmpty(node, cluster, processes, context);
+  return cluster;
+}
 
 /**
  * Returns whether the boot IDs show that the requested kind of reboot has happened. If a full reboot was requested, a soft reboot does not

@@ -1,0 +1,23 @@
+/** Reads from the state of a run whether it has drained a node for manual maintenance. */
+import { buildNodeStepId } from '../../model/plan/step.ts';
+import type { RunState } from './run-state.ts';
+
+export interface DrainedNode {
+  readonly node: string;
+  /** The time at which the node was reported as safe to work on. */
+  readonly sinceMs: number;
+}
+
+/**
+ * Returns the drained node if the run is waiting for `proxroll undrain`. The pause code is `node.drained` at first. If an `undrain` pauses
+ * before it has verified the node, the node is still drained, and the run's pause has another code and says what is wrong.
+ */
+export function findDrainedNode(state: RunState): DrainedNode | undefined {
+  return state.phase === 'paused' ? findUnverifiedDrainedNode(state) : undefined;
+}
+
+/** Returns the node that was handed over to the administrator, until `proxroll undrain` has verified it. The run need not be paused. */
+export function findUnverifiedDrainedNode({ manualNode: node, drainedAtMs: sinceMs, steps }: RunState): DrainedNode | undefined {
+  if (node === undefined || sinceMs === undefined) return undefined;
+  return steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done' ? undefined : { node, sinceMs };
+}
