@@ -1,5 +1,5 @@
 /** Decides on which nodes the HA manager may run a service and which one it picks, based on rules, priorities and load. */
-import { isBasicHaScheduler, isDynamicHaScheduler } from '../../../src/stages/pve/clients/ha-scheduler.ts';
+import { isBasicHaScheduler, isDynamicHaScheduler } from '../../../src/stages/pve/placement/ha-scheduler-kind.ts';
 import type { SimHaNode, SimHaService } from './state.ts';
 import { getArcSizeBytes, getUsedMemoryBytes } from '../../hosts/memory.ts';
 import type { SimGuests } from '../../guests/lifecycle.ts';

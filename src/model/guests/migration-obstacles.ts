@@ -19,6 +19,7 @@ import {
 import type { GuestConfig, GuestFacts, GuestVolume, MappedDevice } from './guest.ts';
 import { findHaRuleObstacles } from './ha-rules.ts';
 import { findMissingHostPaths, findNodeLocalMounts } from './host-paths.ts';
+import { findReleaseObstacles } from './release-obstacles.ts';
 import type { HostFacts, NodeFacts } from '../cluster/node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { compareVersions, getMajorVersion, getUpstreamVersion } from '../packages/version.ts';
@@ -121,7 +122,11 @@ function findUnmetRequirements(requirements: HostRequirements, target: NodeFacts
   return {
     storages: findStorageObstacles(requirements, target.name, cluster),
     hardware: [...findCpuCountObstacles(requirements, target), ...findNetworkObstacles(requirements, source, target, cluster)],
-    platform: findPlatformObstacles(requirements, getHostFacts(source), getHostFacts(target)),
+    platform: [
+      // An unreachable target is reported by `findTargetNodeObstacles`.
+      ...(source === undefined || !target.host.answered ? [] : findReleaseObstacles(source, target)),
+      ...findPlatformObstacles(requirements, getHostFacts(source), getHostFacts(target)),
+    ],
   };
 }
 
@@ -325,19 +330,11 @@ function findPlatformObstacles(requirements: HostRequirements, from: HostFacts |
   if (from === undefined || to === undefined) return [];
   const { isLive, allowsOlderQemu } = requirements;
   return [
-    ...findMajorVersionObstacles(from, to),
     ...(isLive ? findCpuModelObstacles(requirements, from, to) : []),
     ...(isLive && !allowsOlderQemu ? findQemuVersionObstacles(from, to) : []),
     ...findMachineVersionObstacles(requirements, to),
     ...(isLive ? findClipboardObstacles(requirements, from, to) : []),
   ];
-}
-
-function findMajorVersionObstacles(from: HostFacts, to: HostFacts): readonly string[] {
-  const [fromMajor, toMajor] = [getPveMajorVersion(from), getPveMajorVersion(to)];
-  return to.pveVersion.known && fromMajor !== undefined && toMajor !== undefined && toMajor < fromMajor
-    ? [`it runs the older Proxmox VE ${extractPveVersion(to.pveVersion.value)}`]
-    : [];
 }
 
 function getPveMajorVersion({ pveVersion }: HostFacts): number | undefined {

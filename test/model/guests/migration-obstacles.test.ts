@@ -238,7 +238,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'an older release takes nobody, not even guests that run the QEMU of before',
       guest(101),
       withNode('pve2', { facts: { pveVersion: knownValue('8.4.1') } }),
-      /older Proxmox VE 8.4.1/,
+      /it runs Proxmox VE 8, and guests cannot migrate there from release 9/,
       { olderTargets: 'allow' },
     ],
   ];

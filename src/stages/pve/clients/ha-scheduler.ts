@@ -12,16 +12,6 @@ export function isHaRebalanceEnabled(crs: string | undefined): boolean {
   return /(^|,)ha-auto-rebalance=(1|yes|on|true)(,|$)/.test(crs ?? '');
 }
 
-/** Returns whether HA uses the default `basic` scheduler, which chooses nodes only by how many HA services they run. */
-export function isBasicHaScheduler(crs: string | undefined): boolean {
-  return !/(^|,)(ha=)?(static|dynamic)(,|$)/.test(crs ?? '');
-}
-
-/** Returns whether HA uses the `dynamic` scheduler, which balances by the nodes' measured load instead of the guests' configured limits. */
-export function isDynamicHaScheduler(crs: string | undefined): boolean {
-  return /(^|,)(ha=)?dynamic(,|$)/.test(crs ?? '');
-}
-
 export function withHaRebalanceDisabled(crs: string): string {
   return crs
     .split(',')

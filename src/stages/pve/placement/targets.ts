@@ -12,6 +12,7 @@ import {
   findTargetNodeObstacles,
   type MigrationCheckOptions,
 } from '../../../model/guests/migration-obstacles.ts';
+import { isOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
 import { packIntoBins, type PackingBin, type BinPackingItem } from '../../../model/guests/bin-packing.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -24,6 +25,7 @@ export { findMigrationObstacles } from '../../../model/guests/migration-obstacle
 
 export interface PlacementConfig extends GuestPolicyConfig {
   readonly limits: { readonly memory_reserve_percent: number } & DiskMigrationLimits;
+  readonly return_guests?: boolean;
 }
 
 export interface MigrationTargetOptions extends MigrationCheckOptions {
@@ -109,7 +111,11 @@ export function chooseMigrationTarget(
     return { node: options.planned ?? first.node };
   const together = placeGuests([guest, ...(options.alsoLeaving ?? [])], cluster, config, options);
   const chosen = together.placed.find((entry) => entry.vmid === guest.vmid)?.node;
-  return { node: candidates.find((target) => target.node === chosen && target.obstacles.length === 0)?.node ?? first.node };
+  const usable = candidates.flatMap(({ node, obstacles }) => (obstacles.length === 0 ? [node] : []));
+  // A guest cannot come back from a newer release unless its own node is upgraded, so nodes of its own release are preferred.
+  const returnable = config.return_guests === true ? usable.filter((node) => !isOnNewerRelease(node, guest.node, cluster)) : [];
+  const preferred = returnable.length > 0 ? returnable : usable;
+  return { node: preferred.find((node) => node === chosen) ?? preferred[0] ?? first.node };
 }
 
 export interface UnplaceableGuest {

@@ -1,6 +1,6 @@
 /** Checks that the guests of each node will fit into the memory of the other nodes when that node is drained. */
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
-import { isBasicHaScheduler } from '../../clients/ha-scheduler.ts';
+import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';

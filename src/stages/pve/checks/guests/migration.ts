@@ -31,12 +31,18 @@ import {
   getStorageIdFromPath,
 } from '../../../../model/guests/host-paths.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { getPveRelease } from '../../../../model/cluster/pve-release.ts';
+import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
+import { checkHaTargetReleases, checkReturnFromNewerRelease } from './mixed-releases.ts';
 
 /** Checks that nothing ties a guest to its node and that at least one other node can run it. */
 export const checkGuestsCanMigrate: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone' || membership.unheard !== undefined) return [];
-  const nodes = context.checkedNodes.map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
+  // A node whose release is unknown has no valid target at all. Another check reports that once, instead of once per guest.
+  const nodes = context.checkedNodes
+    .filter((node) => getPveRelease(node).known)
+    .map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
   return [
     ...describeUnmovableGuests(
       nodes.flatMap(({ homeless }) => homeless),
@@ -45,6 +51,8 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
     ...nodes.flatMap(({ name, homeless }) => {
       const placeable = listGuestsToMigrate(name, context).filter((guest) => !homeless.some((entry) => entry.guest.vmid === guest.vmid));
       return [
+        checkHaTargetReleases(placeable, name, context),
+        checkReturnFromNewerRelease(placeable, name, context),
         checkHaDiskCopies(placeable, name, context),
         checkOlderQemuTargets(placeable, name, context),
         checkOptionalDevices(placeable, name, context),
@@ -55,7 +63,7 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
 };
 
 /** Common reasons why guests cannot migrate. In a small cluster, the same reason often applies to many guests. */
-type SharedCause = 'have local disks' | 'use host devices';
+type SharedCause = 'have local disks' | 'use host devices' | 'are on a newer release than the other nodes';
 
 interface UnmovableGuest {
   readonly guest: GuestFacts;
@@ -125,9 +133,21 @@ function diagnoseUnmovableGuest(
   const policy = getGuestPolicy(guest, config);
   // Problems of the guest itself prevent a migration to any node, so they are listed once instead of once per target node.
   const seen = `${ownReasons.length > 0 ? ownReasons.join('; ') : refused.join('. ')}${policy === 'migrate' ? '' : `; its policy is ${policy}`}`;
+  if (ownReasons.length === 0 && hasOnlyOlderPeers(guest.node, cluster))
+    return {
+      guest,
+      seen,
+      cause: 'are on a newer release than the other nodes',
+      manualFix: 'upgrade another node to the same release first',
+    };
   if (ownReasons.length === 0 && lacksDiskSpace === true)
     return { guest, seen, manualFix: 'free up space on that storage, or move its disks to shared storage' };
   return { guest, seen, ...findManualFix(guest, context) };
+}
+
+function hasOnlyOlderPeers(node: string, cluster: ClusterState): boolean {
+  const peers = cluster.nodes.filter(({ name }) => name !== node);
+  return peers.length > 0 && peers.every(({ name }) => isOnNewerRelease(node, name, cluster));
 }
 
 /**

@@ -46,6 +46,11 @@ export interface PlacementProblem {
   readonly returns: boolean;
   /** If true, guests cannot move from a patched node to an unpatched one, because the unpatched node has an older QEMU. */
   readonly oneWay: boolean;
+  /**
+   * For each node, whether guests might not be able to move back from it, because it runs a newer release. If guests are meant to move
+   * back, such a node is used only when the others are full.
+   */
+  readonly lastResort?: readonly boolean[];
   readonly rules?: readonly PlacementAffinityRule[];
   /** For each node, the number of HA services that are not in `guests`. It is set only if the HA scheduler balances by service count. */
   readonly services?: readonly number[];

@@ -56,7 +56,10 @@ function solveWithReturn(problem: PlacementProblem): HeuristicResult {
   const budget = createPlacementSearchBudget();
   const turns: NodeDrainMoves[] = [];
   for (const node of [...problem.turns].sort((a, b) => Number(a === problem.last) - Number(b === problem.last))) {
-    const evacuation = solveNodeEvacuation(node, problem, state, () => 0, 'even', budget);
+    const evacuate = (rank: TargetNodeRanking) => solveNodeEvacuation(node, problem, state, rank, 'even', budget);
+    const preferred = problem.lastResort === undefined ? undefined : evacuate((target) => Number(problem.lastResort?.[target]));
+    // A preference for some nodes must not hide a placement that the heuristics would find without it.
+    const evacuation = preferred?.kind === 'emptied' ? preferred : evacuate(() => 0);
     if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
     turns.push({ node, out: evacuation.moves, back: reverseGuestMoves(evacuation.moves) });
     state.settled[node] = true;
