@@ -10,6 +10,7 @@ import { buildNodeLayer } from '../hosts/overlay-layer.ts';
 import { getHostAddress, createSecondSwitch, createSwitch, getSecondLinkAddress } from '../hosts/network.ts';
 import { Pmxcfs } from './pmxcfs.ts';
 import { LabEventLog } from './event-log.ts';
+import { listProxmoxPackages, type DebianPackage } from '../packages/proxmox-packages.ts';
 import { LabAptRepository } from '../packages/repository.ts';
 import { prepareBaseFileSystem } from '../rootfs.ts';
 import { LabSsh, pollUntil } from '../hosts/ssh.ts';
@@ -27,6 +28,8 @@ export interface LabClusterOptions {
   readonly secondLink?: true;
   /** The Debian packages that the nodes have in addition to the base system. */
   readonly extraPackages?: readonly string[];
+  /** The stub Proxmox packages that are preinstalled. The default is release `v1`. */
+  readonly proxmoxPackages?: readonly DebianPackage[];
 }
 
 export const labClusterName = 'lab';
@@ -72,7 +75,8 @@ export class LabCluster {
     const tools = await prepareTools();
     const base = await prepareBaseFileSystem(plan.suite, tools, plan.extraPackages);
     const repository = new LabAptRepository(plan.suite, join(labRun.folder, 'repository'), tools);
-    const layer = await buildNodeLayer(labRun, base, repository, await repository.publish('v1'));
+    const archives = await repository.add(plan.proxmoxPackages ?? listProxmoxPackages(plan.suite, 'v1'));
+    const layer = await buildNodeLayer(labRun, base, repository, archives);
     await createSwitch();
     if (plan.secondLink === true) await createSecondSwitch();
     await repository.serve();

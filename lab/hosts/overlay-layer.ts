@@ -96,6 +96,8 @@ export async function buildOverlayLayer(
 async function installStubProgram(runInChroot: (...argv: readonly string[]) => Promise<string>, program: string): Promise<void> {
   const path = `/usr/bin/${program}`;
   await runInChroot('dpkg-divert', '--quiet', '--local', '--rename', '--divert', `${path}.real`, '--add', path);
+  // Debian 12 lists some programs under /bin. Without this diversion, an upgrade to Debian 13 would delete the stub as an obsolete file.
+  await runInChroot('dpkg-divert', '--quiet', '--local', '--no-rename', '--divert', `/bin/${program}.real`, '--add', `/bin/${program}`);
   await runInChroot('ln', '-s', `/usr/local/lib/proxroll-lab/${program}`, path);
 }
 

@@ -12,7 +12,7 @@ import { switchAddress } from '../hosts/network.ts';
 import { listProxmoxPackages } from './proxmox-packages.ts';
 import type { DebianPackage, ReleaseName } from './proxmox-packages.ts';
 import type { Suite } from '../suite.ts';
-import type { LabTools } from '../tools.ts';
+import { exists, type LabTools } from '../tools.ts';
 
 const component = 'pve-no-subscription';
 
@@ -27,7 +27,7 @@ export class LabAptRepository {
 
   /**
    * The hosts' apt sources, in the format of their release. Like a real node they have a Proxmox and a Debian source, but the
-   * latter is empty.
+   * latter is empty unless a proof fills it.
    */
   get sources(): { readonly path: string; readonly text: string } {
     const entries = [
@@ -49,19 +49,27 @@ export class LabAptRepository {
 
   /** Builds and adds packages, rewrites the index, and returns the paths of the .deb files. */
   async add(packages: readonly DebianPackage[]): Promise<readonly string[]> {
-    const pool = join(this.folder, 'debian/pve/pool');
+    const pool = join(this.folder, 'debian/pve', this.#pool);
     await mkdir(pool, { recursive: true });
+    await mkdir(join(this.folder, 'debian', this.#pool), { recursive: true });
     const archives: string[] = [];
     for (const spec of packages) archives.push(await buildDebArchive(spec, pool, join(this.folder, 'build')));
-    await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'pool', 'Proxmox');
-    await this.#writeIndex(join(this.folder, 'debian'), 'main', undefined, 'Debian');
+    await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'Proxmox');
+    if (!(await exists(join(this.folder, 'debian/dists', this.suite))))
+      await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
     return archives;
   }
 
   /** Adds existing .deb files and rewrites the index. */
   async take(...archives: readonly string[]): Promise<void> {
-    for (const archive of archives) await cp(archive, join(this.folder, 'debian/pve/pool', basename(archive)));
-    await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'pool', 'Proxmox');
+    for (const archive of archives) await cp(archive, join(this.folder, 'debian/pve', this.#pool, basename(archive)));
+    await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'Proxmox');
+  }
+
+  /** Offers the .deb files of a folder in the Debian source. The folder is linked, not copied. */
+  async addDebianPackages(folder: string): Promise<void> {
+    await symlink(folder, join(this.folder, 'debian', this.#pool, basename(folder)));
+    await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
   }
 
   async serve(): Promise<void> {
@@ -89,11 +97,16 @@ export class LabAptRepository {
     this.#server?.closeAllConnections();
   }
 
-  async #writeIndex(root: string, part: string, pool: string | undefined, origin: string): Promise<void> {
+  /** Each suite has its own pool, so that the repositories of two suites can share a folder. */
+  get #pool(): string {
+    return `pool/${this.suite}`;
+  }
+
+  async #writeIndex(root: string, part: string, origin: string): Promise<void> {
     const binary = join(root, 'dists', this.suite, part, 'binary-amd64');
     await mkdir(binary, { recursive: true });
     const env = { PATH: this.tools.path };
-    const packages = pool === undefined ? '' : await run(['apt-ftparchive', 'packages', pool], { cwd: root, env });
+    const packages = await run(['apt-ftparchive', 'packages', this.#pool], { cwd: root, env });
     await writeFile(join(binary, 'Packages'), packages);
     const about = { Origin: origin, Label: origin, Suite: 'stable', Codename: this.suite, Components: part, Architectures: 'amd64' };
     const options = Object.entries(about).flatMap(([key, value]) => ['-o', `APT::FTPArchive::Release::${key}=${value}`]);

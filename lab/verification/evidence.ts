@@ -3,6 +3,7 @@
  * `report.ts` prints it.
  */
 import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
+import { debianSuites } from '../suite.ts';
 import type { World } from '../../sim/world/world.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { TimestampedLabEvent } from '../cluster/event-log.ts';
@@ -39,8 +40,8 @@ export interface NodeAbsence extends Interval {
 export type PackageVersions = ReadonlyMap<string, string>;
 
 export async function readPackageVersions(cluster: LabCluster, host: string): Promise<PackageVersions> {
-  const { suite } = cluster.plan;
-  const names = new Set([...listProxmoxPackages(suite, 'v1'), ...listProxmoxPackages(suite, 'v2')].map(({ name }) => name));
+  const stubs = debianSuites.flatMap((suite) => [...listProxmoxPackages(suite, 'v1'), ...listProxmoxPackages(suite, 'v2')]);
+  const names = new Set(stubs.map(({ name }) => name));
   const answer = await cluster.ssh.run(cluster.node(host).address, "dpkg-query -W -f='${Package} ${Version} ${db:Status-Status}\\n'");
   const rows = answer.split('\n').map((line) => line.split(' '));
   return new Map(
