@@ -79,13 +79,17 @@ export async function verifyFinalState(
   ];
 }
 
-/** Verifies that no transient unit of a run is left on any node. */
+/** Verifies that no transient unit of a run is left on any node. Units that have an installed unit file are not transient. */
 export async function verifyNoTransientUnits(cluster: LabCluster): Promise<Verdict> {
-  const list = "systemctl list-units --all --plain --no-legend --no-pager 'proxroll-*'";
   const left = await Promise.all(
     cluster.nodes.map(async ({ name, address }) => {
-      const lines = (await cluster.ssh.run(address, list)).split('\n').filter((line) => line !== '');
-      return lines.filter((line) => !/^proxroll-(resume|lab-\w+)\.service /.test(line)).map((line) => `${name}: ${line}`);
+      const list = async (command: string) => {
+        const output = await cluster.ssh.run(address, `systemctl ${command} --all --plain --no-legend --no-pager 'proxroll-*'`);
+        return output.split('\n').flatMap((line) => (line === '' ? [] : [line.split(/ +/)]));
+      };
+      const installed = new Set((await list('list-unit-files')).filter(([, state]) => state !== 'transient').map(([unit]) => unit));
+      const transient = (await list('list-units')).filter(([unit = '']) => !installed.has(unit.replace(/@.*\./, '@.')));
+      return transient.map((words) => `${name}: ${words.join(' ')}`);
     }),
   );
   return createVerdict('no transient unit of a run is left on any node', left.flat());
