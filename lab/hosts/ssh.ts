@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { tryCommand } from '../command.ts';
+import { stretchTimeoutMs } from '../machine-load.ts';
 import type { CommandCaller } from '../cluster/command-socket.ts';
 import type { CommandOutcome } from '../command.ts';
 
@@ -14,9 +15,9 @@ export class LabSsh {
   argv(address: string): readonly string[] {
     const options = {
       BatchMode: 'yes',
-      ConnectTimeout: '3',
+      ConnectTimeout: '10',
       ServerAliveInterval: '2',
-      ServerAliveCountMax: '2',
+      ServerAliveCountMax: '5',
       LogLevel: 'ERROR',
       IdentitiesOnly: 'yes',
       IdentityFile: join(this.folder, 'lab_key'),
@@ -32,7 +33,7 @@ export class LabSsh {
 
   /** Runs a shell command as root. Exit code 255 can come from ssh or from the command. */
   async try(address: string, script: string, timeoutMs = 120_000): Promise<CommandOutcome> {
-    return tryCommand(['ssh', ...this.argv(address), '--', script], { timeoutMs });
+    return tryCommand(['ssh', ...this.argv(address), '--', script], { timeoutMs: stretchTimeoutMs(timeoutMs) });
   }
 
   /** Runs a shell command as root, streams its output to the caller, and returns its exit code. */
@@ -78,14 +79,16 @@ export class LabSsh {
 /**
  * Calls `poll` until it returns a value.
  *
- * @throws Error that names `what` if the timeout expires.
+ * @throws Error that names `what` if the timeout expires. The timeout is stretched while the machine is overloaded.
  */
 export async function pollUntil<T>(what: string, deadlineMs: number, poll: () => Promise<T | undefined>, intervalMs = 100): Promise<T> {
-  const end = Date.now() + deadlineMs;
+  const startedMs = Date.now();
+  let timeoutMs = deadlineMs;
   for (;;) {
     const answer = await poll();
     if (answer !== undefined) return answer;
-    if (Date.now() > end) throw new Error(`not within ${deadlineMs / 1000} s: ${what}`);
+    timeoutMs = Math.max(timeoutMs, stretchTimeoutMs(deadlineMs));
+    if (Date.now() - startedMs > timeoutMs) throw new Error(`not within ${Math.round(timeoutMs / 1000)} s: ${what}`);
     await delay(intervalMs);
   }
 }

@@ -3,6 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { stretchTimeoutMs } from '../machine-load.ts';
 import type { EmulatorTools } from './tools.ts';
 
 const bootTimeoutMs = 120_000;
@@ -64,7 +65,7 @@ export async function runEmulatorUntil<T>(
   ];
   const emulator = execa(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, reject: false, stdin: 'ignore' });
   try {
-    for (let waitedMs = 0; waitedMs < timeMs; waitedMs += pollIntervalMs) {
+    for (let waitedMs = 0; waitedMs < stretchTimeoutMs(timeMs); waitedMs += pollIntervalMs) {
       await setTimeout(pollIntervalMs);
       const found = readResult(await readFile(serial, 'latin1').catch(() => ''));
       if (found === undefined) continue;

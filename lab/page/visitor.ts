@@ -2,6 +2,7 @@
 import { request } from 'node:https';
 import { createTicket } from '../../test/web/fake-proxmox-login.ts';
 import { pollUntil } from '../hosts/ssh.ts';
+import { stretchTimeoutMs } from '../machine-load.ts';
 
 export interface PageVisitor {
   /** Returns the page's HTML, or `undefined` if the server does not answer. */
@@ -21,7 +22,7 @@ export function createPageVisitor(address: string, name: string): PageVisitor {
         rejectUnauthorized: false,
         agent: false,
         // An action starts a root process, which is slow on a busy machine.
-        timeout: body === undefined ? 5000 : 30_000,
+        timeout: stretchTimeoutMs(body === undefined ? 5000 : 30_000),
       });
       sent.once('timeout', () => sent.destroy());
       sent.once('error', () => resolve(undefined));

@@ -32,7 +32,7 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   const processes = watchProcesses();
   const startedMs = Date.now();
   await startService(cluster);
-  await waitForJournalEvent(carrier, 'the reboot of pve1', 5 * 60_000, matchStepStarted('pve/pve1/reboot'));
+  const reboot = await waitForJournalEvent(carrier, 'the reboot of pve1', 5 * 60_000, matchStepStarted('pve/pve1/reboot'));
   stayOffAfterReboot(carrier);
   const timers = await Promise.all(peers.map((peer) => captureAsOperator(cluster, "systemctl list-timers --no-pager 'proxroll-*'", peer)));
   await pollUntil('pve1 dark', 60_000, () => Promise.resolve(carrier.host.isOn ? undefined : true));
@@ -90,7 +90,8 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
     createVerdict('each peer logged an alert that names the node and the run', alerts.wrong),
     createVerdict(
       'the peers did not alert before the deadlines expired',
-      alerts.atMs - poweredOffMs < guardMs - 15_000 ? [`after ${alerts.atMs - poweredOffMs} ms`] : [],
+      // The deadlines count from the start of the reboot step, however long the node then takes to shut down.
+      alerts.atMs - reboot.at < guardMs - 15_000 ? [`after ${alerts.atMs - reboot.at} ms`] : [],
     ),
     createVerdict(
       "the peers disabled the node's HA maintenance",

@@ -2,9 +2,12 @@
  * The `two-agents` proof starts proxroll on two nodes at the same moment, twenty times. Two runs must never overlap, and the
  * loser must name the lock holder.
  */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { installPackage, publishUpgrade } from '../operator/install.ts';
 import { printSection, formatSeconds, formatTable } from '../verification/report.ts';
 import { pollUntil } from '../hosts/ssh.ts';
+import { exists } from '../tools.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { parseJournalLines, readRunJournals } from '../verification/journal.ts';
 import { verifyNoTransientUnits } from './final-state.ts';
@@ -15,9 +18,6 @@ import type { Verdict } from '../verification/verdict.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const rounds = 20;
-
-/** Both nodes are told this far in advance when to run `systemctl start`. */
-const leadMs = 1_500;
 
 /** What proxroll did on one node in one round. */
 interface AgentResult {
@@ -91,10 +91,8 @@ export async function proveTwoAgents(plan: FaultProofOptions): Promise<readonly 
 async function runRound(fixture: ClusterFixture, agents: readonly LabNode[], number: number, work: boolean): Promise<Round> {
   const { cluster } = fixture;
   const before = new Map(await Promise.all(agents.map(async (agent) => [agent.name, await listRunIds(agent)] as const)));
-  const atMs = Date.now() + leadMs;
-  const script = `systemctl reset-failed proxroll.service 2>/dev/null
-while [ "$(date +%s%3N)" -lt ${atMs} ]; do sleep 0.005; done; date +%s%3N; systemctl start proxroll.service`;
-  const started = await Promise.all(agents.map(({ address }) => cluster.ssh.run(address, script)));
+  const atMs = Date.now();
+  const started = await startServicesTogether(fixture, agents, number);
   await pollUntil(
     `the end of round ${number}`,
     10 * 60_000,
@@ -107,10 +105,10 @@ while [ "$(date +%s%3N)" -lt ${atMs} ]; do sleep 0.005; done; date +%s%3N; syste
       const entries = parseJournalLines(own?.lines ?? []);
       const ended = entries.find(({ event }) => event.type === 'run.finished')?.at ?? Infinity;
       const run = own === undefined ? undefined : { id: own.run, fromMs: entries[0]?.at ?? 0, toMs: ended };
-      const log = `systemctl show --property=ExecMainStatus --value proxroll.service; journalctl --identifier=proxroll --since=@${Math.floor(atMs / 1000)} --output=cat --no-pager`;
+      const log = `systemctl show --property=ExecMainStatus --value proxroll.service; journalctl --identifier=proxroll --since=@${atMs / 1000} --output=cat --no-pager`;
       const [exitCode, ...lines] = (await cluster.ssh.run(agent.address, log)).split('\n');
       const refusal = run === undefined ? lines.filter((line) => line !== '').join(' / ') : '';
-      return { node: agent.name, startedMs: Number(started[position]?.trim()), run, exitCode: Number(exitCode), refusal };
+      return { node: agent.name, startedMs: Number(started[position]), run, exitCode: Number(exitCode), refusal };
     }),
   );
   const lockLeft = await cluster.ssh.run(
@@ -120,6 +118,21 @@ while [ "$(date +%s%3N)" -lt ${atMs} ]; do sleep 0.005; done; date +%s%3N; syste
   const round = { number, work, parts, lockLeft: lockLeft.trim() };
   console.log(`  round ${number}: ${parts.map(formatAgentResult).join('; ')}`);
   return round;
+}
+
+/** Starts the service on all agents once each of them is waiting, and returns the time of each start. */
+async function startServicesTogether({ cluster }: ClusterFixture, agents: readonly LabNode[], round: number): Promise<readonly number[]> {
+  // All nodes share the folder /etc/pve/priv.
+  const [readyFile, startFile] = [`root/ready-${round}`, `priv/start-${round}`];
+  const script = `systemctl reset-failed proxroll.service 2>/dev/null; touch /${readyFile}
+until [ -e /etc/pve/${startFile} ]; do sleep 0.005; done; date +%s%3N; systemctl start proxroll.service`;
+  const releaseAgents = async () => {
+    for (const { name, host } of agents)
+      await pollUntil(`${name} to be ready`, 60_000, async () => (await exists(join(host.root, readyFile))) || undefined);
+    await writeFile(join(cluster.pmxcfs.shared, startFile), '');
+  };
+  const [outputs] = await Promise.all([Promise.all(agents.map(({ address }) => cluster.ssh.run(address, script))), releaseAgents()]);
+  return outputs.map(Number);
 }
 
 async function listRunIds(agent: LabNode): Promise<ReadonlySet<string>> {

@@ -1,5 +1,5 @@
 /** This file watches the processes of all hosts at once. The lab's process namespace contains theirs, so its `/proc` shows all of them. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface ProcessWatcher {
@@ -19,10 +19,9 @@ export function watchProcesses(): ProcessWatcher {
   let sampleCount = 0;
   const work = (async () => {
     while (!over.signal.aborted) {
-      for (const pid of await readdir('/proc')) {
+      for (const pid of readdirSync('/proc')) {
         if (!/^\d+$/.test(pid)) continue;
-        // The process may have exited in the meantime.
-        const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+        const words = readCommandLine(pid);
         if (words !== '') seen.add(words.replaceAll('\0', ' ').trim());
       }
       sampleCount++;
@@ -39,4 +38,14 @@ export function watchProcesses(): ProcessWatcher {
       return work;
     },
   };
+}
+
+/** Reads synchronously, because thousands of asynchronous reads per second would keep a core busy. */
+function readCommandLine(pid: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  } catch {
+    // The process has exited in the meantime.
+    return '';
+  }
 }
