@@ -33,7 +33,8 @@ export const proofCatalog = {
     usage: 'DEB [--only NAME,...]',
     summary: `real Ceph with a client that keeps writing: ${cephProofParts.join(', ')}`,
     variants: [['trixie']],
-    cost: { minutes: 23, cores: 1, memoryGib: 3 },
+    // The proof measures write stalls, so it reserves more CPU time than it uses.
+    cost: { minutes: 23, cores: 1.5, memoryGib: 3 },
   },
   machines: {
     usage: 'DEB',
@@ -63,6 +64,11 @@ export const proofCatalog = {
   handover: {
     usage: 'DEB [--previous DEB]',
     summary: 'the same run, paused by the previous release and finished by this package',
+    variants: [['trixie']],
+  },
+  'package-upgrade': {
+    usage: 'DEB [--previous DEB]',
+    summary: 'replaces the previous release while it has a paused run, an approved plan and the web page on',
     variants: [['trixie']],
   },
   guests: { usage: 'DEB [--record]', summary: 'the outcome for each kind of guest under each policy', variants: bothSuites },

@@ -121,6 +121,7 @@ async function downloadProofDependencies({ command, suite, previous, ceph }: Lab
       await (await import('./alertmanager/programs.ts')).unpackAlertingPackages('trixie');
       break;
     case 'handover':
+    case 'package-upgrade':
       await access(previous ?? (await buildPreviousReleasePackage()));
       break;
     case 'loaders':

@@ -17,6 +17,7 @@ import { provePatching } from '../patching/prove.ts';
 import { proveUpdateCommands } from '../patching/update-commands.ts';
 import { proveHandover, provePatchedGuests } from '../patching/with-nodes.ts';
 import { proveQuickBoots } from '../quick-boot/prove.ts';
+import { provePackageUpgrade } from '../nodes/prove-package-upgrade.ts';
 import { proveRehearsal } from '../nodes/prove-rehearsal.ts';
 import { proveRun } from '../nodes/prove-run.ts';
 import { runLabSelfCheck } from './selfcheck.ts';
@@ -38,6 +39,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,
   handover: proveHandover,
+  'package-upgrade': provePackageUpgrade,
   guests: (labRun, { deb, suite, record }) => proveGuests(labRun, deb, suite, record === true),
   'quick-boot': (_labRun, { suite, record }) => proveQuickBoots(suite, record === true),
   run: proveRun,

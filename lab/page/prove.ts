@@ -12,6 +12,7 @@ import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOper
 import { printHeading, formatSeconds, printSection, formatVerdicts } from '../verification/report.ts';
 import type { LabRequest } from '../cli/request.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
+import { startServiceFromTimer } from '../operator/timer.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
@@ -35,11 +36,11 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
   await anna.press('/', 'look');
   const approved = await anna.press('/plan', 'approve', 180_000);
-  const overview = (await anna.open('/')) ?? 'no answer';
+  const overview = await pollUntil('the overview', 60_000, () => anna.open('/'));
   const partialPlan = await pollUntil('the plan for an account with one node', 60_000, () =>
     createPageVisitor(getFirstNodeAddress(cluster), 'bob@pve').open('/plan'),
   );
-  await runAsOperatorOrThrow(cluster, triggerTimerScript);
+  await startServiceFromTimer(cluster);
   const beganMs = Date.now();
   const answered: number[] = [];
   let isOver = false;
@@ -126,8 +127,3 @@ try cat /var/lib/proxroll/ssh/id; try cat /var/lib/proxroll/request.env; try cat
 try cat /etc/pve/local/pve-ssl.key; try ls /etc/pve/priv; try touch /var/lib/proxroll/runs/new; try touch /var/lib/proxroll/plans/new; try touch /var/lib/proxroll/inventory/new; try systemctl start proxroll.service
 rm -r /var/lib/proxroll/ssh /var/lib/proxroll/request.env
 echo "$refused refused"; echo "$open open"`;
-
-/** This script makes the timer fire in two seconds. */
-const triggerTimerScript = `mkdir -p /etc/systemd/system/proxroll.timer.d
-printf '[Timer]\\nOnCalendar=\\nOnActiveSec=2\\nAccuracySec=1s\\n' >/etc/systemd/system/proxroll.timer.d/lab.conf
-systemctl daemon-reload && systemctl restart proxroll.timer`;

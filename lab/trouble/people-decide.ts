@@ -7,6 +7,7 @@ import { readPackageChanges } from '../verification/evidence.ts';
 import { captureAsOperator } from '../operator/terminal.ts';
 import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
+import { startServiceFromTimer } from '../operator/timer.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { readProxrollStatus } from '../operator/resume.ts';
@@ -92,16 +93,8 @@ function buildWindowConfig(inHours: number, hours: number): readonly string[] {
 
 /** Makes the timer start the service now, waits for the service to end, and returns its log. */
 async function runFromTimer(fixture: ClusterFixture): Promise<string> {
-  const invocation = () => runOnOwnNode(fixture, 'systemctl show --property=InvocationID --value proxroll.service');
-  const before = await invocation();
-  const now = '[Timer]\\nOnCalendar=\\nOnActiveSec=1\\nAccuracySec=100ms\\n';
-  logWithElapsedTime(fixture, 'the time of proxroll.timer has come');
-  await runOnOwnNode(
-    fixture,
-    `mkdir -p /run/systemd/system/proxroll.timer.d; printf '${now}' >/run/systemd/system/proxroll.timer.d/lab.conf
-systemctl daemon-reload; systemctl restart proxroll.timer`,
-  );
-  await pollUntil('the timer to start the service', 30_000, async () => ((await invocation()) === before ? undefined : true));
+  logWithElapsedTime(fixture, 'proxroll.timer fires');
+  await startServiceFromTimer(fixture.cluster);
   await waitForServiceEnd(fixture.cluster);
   const log = await runOnOwnNode(fixture, 'journalctl --unit=proxroll.service --output=cat --no-pager --lines=40');
   console.log(log);
