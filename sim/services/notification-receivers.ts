@@ -1,4 +1,4 @@
-/** Simulated Discord, ntfy and Gotify services, which validate requests as strictly as the real ones. */
+/** Simulated Discord, ntfy, Gotify and Telegram services, which validate requests as strictly as the real ones. */
 import { z } from 'zod';
 import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
 import type { SimHttpService } from '../runtime/http.ts';
@@ -161,6 +161,35 @@ export function createSimGotify(token: string): SimNotificationReceiver {
         return jsonResponse(400, { error: 'Bad Request', errorCode: 400, errorDescription: 'Field message is required' });
       kept.push({ title: parsed.data.title, text: parsed.data.message, body: parsed.data });
       return jsonResponse(200, { id: kept.length, appid: 1, ...parsed.data });
+    },
+  };
+}
+
+const telegramBody = z.strictObject({
+  chat_id: z.string(),
+  text: z.string().min(1).max(4096),
+  disable_notification: z.boolean(),
+  link_preview_options: z.strictObject({ is_disabled: z.boolean() }),
+});
+
+/** Creates a simulated Telegram Bot API server with one bot, which is a member of one chat. */
+export function createSimTelegram(token: string, chatId: string): SimNotificationReceiver {
+  const kept: ReceivedNotification[] = [];
+  const refuse = (status: number, description: string) => jsonResponse(status, { ok: false, error_code: status, description });
+  return {
+    kept,
+    answer: (request) => {
+      const { pathname, searchParams } = new URL(request.url);
+      const [, bot, method] = pathname.split('/');
+      if (bot !== `bot${token}`) return refuse(401, 'Unauthorized');
+      if (method === 'getChat')
+        return searchParams.get('chat_id') === chatId ? jsonResponse(200, { ok: true }) : refuse(400, 'Bad Request: chat not found');
+      if (method !== 'sendMessage') return refuse(404, 'Not Found');
+      const parsed = telegramBody.safeParse(parseJsonBody(request));
+      if (!parsed.success) return refuse(400, 'Bad Request');
+      if (parsed.data.chat_id !== chatId) return refuse(400, 'Bad Request: chat not found');
+      kept.push({ title: parsed.data.text.split('\n')[0] ?? '', text: parsed.data.text, body: parsed.data });
+      return jsonResponse(200, { ok: true, result: { message_id: kept.length } });
     },
   };
 }

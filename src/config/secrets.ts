@@ -225,6 +225,14 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
           token: await reader.secret(['token'], config.token),
           ...(await reader.trust(['ca_file'], config.ca_file, config.server)),
         };
+      case 'telegram':
+        return {
+          ...base,
+          kind: 'telegram',
+          server: config.server.replace(/\/+$/, ''),
+          token: await reader.secret(['token'], config.token),
+          chatId: config.chat_id,
+        };
       case 'webhook': {
         const url = await reader.address(['url'], config.url);
         const headers = Object.entries(config.headers).map(async ([header, value]) => [

@@ -1,6 +1,7 @@
 /** Makes a single attempt to deliver a notification, using the client for the receiver's type. Retries are left to the notifier. */
 import { buildCurlConfig, type CurlNotification } from '../clients/notifications/curl-config.ts';
 import { parseDiscordResponse, buildDiscordProbeRequest, buildDiscordRequest } from '../clients/notifications/discord.ts';
+import { parseTelegramResponse, buildTelegramProbeRequest, buildTelegramRequest } from '../clients/notifications/telegram.ts';
 import { parseGotifyResponse, buildGotifyProbeRequest, buildGotifyRequest } from '../clients/notifications/gotify.ts';
 import { parseNtfyResponse, buildNtfyProbeRequest, buildNtfyRequest } from '../clients/notifications/ntfy.ts';
 import { describeHttpResponse, notificationTimeoutMs } from '../clients/core/web-service.ts';
@@ -60,6 +61,12 @@ function getReceiverClient(receiver: HttpReceiver): ReceiverClient {
         request: (message) => buildGotifyRequest(receiver, message),
         probe: () => buildGotifyProbeRequest(receiver),
         delivery: parseGotifyResponse,
+      };
+    case 'telegram':
+      return {
+        request: (message) => buildTelegramRequest(receiver, message),
+        probe: () => buildTelegramProbeRequest(receiver),
+        delivery: parseTelegramResponse,
       };
     case 'webhook':
       return {
@@ -136,6 +143,10 @@ function findProbeProblem(receiver: NotificationReceiver, response: HttpResponse
   if (receiver.kind === 'discord' && (response.status === 401 || response.status === 404))
     return `${describeHttpResponse(response)}: this webhook no longer exists`;
   if (receiver.kind === 'ntfy' && response.status === 401) return `${describeHttpResponse(response)}: the server rejected the access token`;
+  if (receiver.kind === 'telegram' && (response.status === 401 || response.status === 404))
+    return `${describeHttpResponse(response)}: Telegram rejected the bot token`;
+  if (receiver.kind === 'telegram' && response.status === 400)
+    return `${describeHttpResponse(response)}: the bot does not know this chat; check chat_id, and send the bot a message first`;
   return describeHttpResponse(response);
 }
 

@@ -166,7 +166,7 @@ test('refuses an inline secret without quoting it', () => {
 });
 
 const mistyped: readonly [yaml: string, what: RegExp][] = [
-  ['phone: { kind: ntfi, topic: x }', /receivers\.phone\.kind must be one of mail, discord, ntfy, gotify, webhook/],
+  ['phone: { kind: ntfi, topic: x }', /receivers\.phone\.kind must be one of mail, discord, ntfy, gotify, telegram, webhook/],
   ['phone: { kind: ntfy, topc: x }', /unknown key receivers\.phone\.topc: did you mean receivers\.phone\.topic\?/],
   ['phone: { kind: ntfy, topic: { fil: /x } }', /unknown key receivers\.phone\.topic\.fil: did you mean receivers\.phone\.topic\.file\?/],
   [

@@ -9,8 +9,9 @@ import type { NotificationMessage } from '../../src/model/notifications/message.
 import type { MailReceiver, NotificationReceiver } from '../../src/model/notifications/receiver.ts';
 import { deliverNotification, probeNotificationReceiver, buildNotificationRequest } from '../../src/notifications/delivery.ts';
 import { addNotificationLinks } from '../../src/notifications/message-facts.ts';
+import { parseTelegramResponse } from '../../src/clients/notifications/telegram.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
-import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
+import { createSimDiscord, createSimGotify, createSimNtfy, createSimTelegram } from '../../sim/services/notification-receivers.ts';
 import { createSelfSignedCertificate } from '../certificate.ts';
 import { buildMessages } from '../notifications/message-fixtures.ts';
 import { untilPaused } from '../report/run-fixtures.ts';
@@ -192,6 +193,50 @@ describe('ntfy', async () => {
     );
     assert.equal(service.asked.length, before);
     assert.equal(await probeNotificationReceiver(receiver, post), undefined);
+  });
+});
+
+describe('Telegram', async () => {
+  const telegram = createSimTelegram('123:ABC-def', '-1001');
+  const service = await httpService(telegram.answer);
+  after(() => service.close());
+  const receiver: NotificationReceiver = {
+    ...base,
+    name: 'own',
+    kind: 'telegram',
+    server: service.origin,
+    token: '123:ABC-def',
+    chatId: '-1001',
+  };
+
+  test('delivers a message, and shortens one that exceeds the limit', async () => {
+    assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'delivered' });
+    assert.match(telegram.kept.at(-1)?.title ?? '', /paused/);
+    assert.deepEqual(await deliverNotification(receiver, { ...message, text: 'word '.repeat(2000) }, post), { kind: 'delivered' });
+  });
+
+  test('reports an unknown chat', async () => {
+    assert.deepEqual(await deliverNotification({ ...receiver, chatId: '5' }, message, post), {
+      kind: 'refused',
+      why: 'answered 400: Bad Request: chat not found',
+    });
+  });
+
+  test('checks the token and the chat without sending a message', async () => {
+    const sent = telegram.kept.length;
+    assert.equal(await probeNotificationReceiver(receiver, post), undefined);
+    assert.equal(await probeNotificationReceiver({ ...receiver, token: '1:x/y?' }, post), 'answered 401: Telegram rejected the bot token');
+    assert.match((await probeNotificationReceiver({ ...receiver, chatId: '@other' }, post)) ?? '', /the bot does not know this chat/);
+    assert.equal(telegram.kept.length, sent);
+  });
+
+  test('retries after the delay that a rate limit names', () => {
+    const body = '{"ok":false,"error_code":429,"description":"Too Many Requests","parameters":{"retry_after":7}}';
+    assert.deepEqual(parseTelegramResponse({ status: 429, headers: {}, body }), {
+      kind: 'later',
+      why: 'answered 429: Too Many Requests',
+      afterMs: 7000,
+    });
   });
 });
 

@@ -38,7 +38,9 @@ const textOrSecret = (text: z.ZodString) =>
 
 export const httpUrlSchema = z
   .string()
-  .refine(isHttpUrlWithoutLogin, 'must begin with https:// or http://, such as https://ntfy.example.org, and must not contain credentials');
+  .refine(isHttpUrlWithoutLogin, 'must be a URL that begins with https:// or http:// and contains no credentials');
+
+const chatIdRequirement = "must be the number of a chat, such as -1001234567890, or the name of a public channel, such as '@mychannel'";
 
 const commonReceiverKeys = {
   severity: z.enum(notificationSeverities).default('info'),
@@ -96,6 +98,13 @@ export const receiverSchema = z.discriminatedUnion(
       ca_file: caFileSchema,
     }),
     z.strictObject({
+      kind: z.literal('telegram'),
+      ...commonReceiverKeys,
+      token: secretSourceSchema,
+      chat_id: z.string(chatIdRequirement).regex(/^(-?\d{1,20}|@\w{4,32})$/, chatIdRequirement),
+      server: httpUrlSchema.default('https://api.telegram.org'),
+    }),
+    z.strictObject({
       kind: z.literal('webhook'),
       ...commonReceiverKeys,
       url: textOrSecret(httpUrlSchema),
@@ -119,7 +128,7 @@ export const receiverSchema = z.discriminatedUnion(
       ca_file: caFileSchema,
     }),
   ],
-  { error: ({ code }) => (String(code) === 'invalid_type' ? undefined : 'must be one of mail, discord, ntfy, gotify, webhook') },
+  { error: ({ code }) => (String(code) === 'invalid_type' ? undefined : 'must be one of mail, discord, ntfy, gotify, telegram, webhook') },
 );
 
 export type ReceiverConfig = z.infer<typeof receiverSchema>;

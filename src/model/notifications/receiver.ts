@@ -1,7 +1,7 @@
 /** Types for notification receivers. They contain secrets, so a receiver must never be printed as a whole. */
 import { isSeverityAtLeast, type NotificationMessage, type NotificationTopic, type NotificationSeverity } from './message.ts';
 
-export type NotificationReceiver = MailReceiver | DiscordReceiver | NtfyReceiver | GotifyReceiver | WebhookReceiver;
+export type NotificationReceiver = MailReceiver | DiscordReceiver | NtfyReceiver | GotifyReceiver | TelegramReceiver | WebhookReceiver;
 
 interface ReceiverBase {
   readonly name: string;
@@ -48,6 +48,14 @@ export interface GotifyReceiver extends ReceiverBase {
   readonly server: string;
   readonly token: string;
   readonly trusts?: string;
+}
+
+export interface TelegramReceiver extends ReceiverBase {
+  readonly kind: 'telegram';
+  /** The URL of the Bot API server. */
+  readonly server: string;
+  readonly token: string;
+  readonly chatId: string;
 }
 
 export interface WebhookReceiver extends ReceiverBase {

@@ -79,7 +79,7 @@ export function findMachineDependents(
 
 function getReceiverHost(receiver: Config['receivers'][string]): string {
   if (receiver.kind === 'mail') return receiver.smtp?.host ?? '';
-  if (receiver.kind === 'ntfy' || receiver.kind === 'gotify') return getUrlHostname(receiver.server);
+  if ('server' in receiver) return getUrlHostname(receiver.server);
   return receiver.kind === 'webhook' && typeof receiver.url === 'string' ? getUrlHostname(receiver.url) : '';
 }
 
