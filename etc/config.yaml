@@ -56,12 +56,17 @@
 #   (mapping to a value in one of several formats)
 #  patch: {}
 
+#   Patch every guest, including ones created later, except templates and those in `guests.never_patch_tags`.
+#   `patch: all` means the same. Entries under `guests.patch` still set the options of individual guests.
+#   (true or false)
+#  patch_all: false
+
 #   Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`,
 #   their names are not checked.
 #   (list of texts)
 #  patch_tags: []
 
-#   Guests with one of these tags are never patched, even if `guests.patch` or `guests.patch_tags` selects them.
+#   Guests with one of these tags are never patched, even if another setting selects them.
 #   (list of texts)
 #  never_patch_tags: []
 
@@ -126,11 +131,11 @@
 # (a value in one of several formats)
 #alertmanager: none
 
-# Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook.
-# `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of
-# each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll
-# reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do;
-# Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.
+# Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any
+# webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the
+# settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that
+# runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had
+# something to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.
 # (mapping to a value in one of several formats)
 #receivers: {root: {kind: mail, severity: info, about: [planned, own-reboot, paused, failed, blocked, result, not-back], to: [root]}}
 
@@ -141,7 +146,7 @@
 # The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as
 # `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web
 # page (`proxroll page on`) uses the same host name.
-# (a value in one of several formats)
+# (text)
 #web_address: auto
 
 # What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from

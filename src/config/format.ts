@@ -118,6 +118,7 @@ export function summarizeConfig(config: Config): readonly string[] {
     ...(excluded_nodes.length === 0 ? [] : [`Nodes that are not patched: ${formatTruncatedList(excluded_nodes)}`]),
     `Guests of a node that reboots: ${formatTruncatedList([guests.default, ...listPolicyOverrides(guests)])}`,
     ...formatCountedList('guest', 'is patched', 'are patched', patched),
+    ...(guests.patch_all ? ['All running guests are patched, including ones created later'] : []),
     ...(guests.patch_tags.length === 0 ? [] : [`Guests with one of these tags are patched: ${formatTruncatedList(guests.patch_tags)}`]),
     ...formatCountedList('machine', 'is patched', 'are patched', machines),
     ...formatCountedList('UniFi device', 'is updated', 'are updated', devices),

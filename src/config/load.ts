@@ -1,7 +1,8 @@
 /** Reads the configuration file, and returns either a `Config` or every problem with its position. */
-import { isMap, isScalar, Pair, Scalar, visit, YAMLMap, type Document } from 'yaml';
+import { Scalar, visit, type Document } from 'yaml';
 import { getValueAtPath } from './schema-keys.ts';
 import { coerceConfigValues } from './parsing/coerce-values.ts';
+import { mergeRepeatedSections } from './parsing/merge-sections.ts';
 import { configSourceKey, defaultConfigFile } from './source.ts';
 import { maxListedProblems, describeSchemaIssues, schemaParseOptions } from './parsing/schema-problems.ts';
 import { resolveMachineReferences } from './references.ts';
@@ -85,14 +86,15 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
 }
 
 /**
- * Repairs harmless input quirks in place, such as dotted keys, typographic quotes and lost leading zeros. Returns the mistakes that
+ * Repairs harmless input quirks in place, such as repeated sections, typographic quotes and lost leading zeros. Returns the mistakes that
  * cannot be repaired.
  */
 function normalizeDocument(document: Document): readonly YamlProblemAtOffset[] {
-  unfoldDottedKeys(document);
   const ambiguous = findAmbiguousYamlNumbers(document);
   normalizeScalars(document);
-  return [...ambiguous, ...removeYamlKeysCausedByTypos(document)];
+  const typos = removeYamlKeysCausedByTypos(document);
+  mergeRepeatedSections(document);
+  return [...ambiguous, ...typos];
 }
 
 /** Sorts the problems by their position in the file, and cuts off a very long list. */
@@ -136,33 +138,4 @@ function normalizeScalars(document: Document): void {
         node.value = fullWidthPattern.test(value) ? value.normalize('NFKC') : (curlyQuotedPattern.exec(value)?.[1] ?? value);
     },
   });
-}
-
-/** Turns `guests.default: shutdown` into `guests: { default: shutdown }`, because users paste dotted keys from our messages. */
-function unfoldDottedKeys({ contents }: Document): void {
-  if (!isMap(contents)) return;
-  const dotted = contents.items.flatMap((pair) => {
-    const [, group = '', name = '', rest] = (isScalar(pair.key) && /^([^.]+)\.([^.]+)(?:\.(.+))?$/.exec(String(pair.key.value))) || [];
-    // The dotted key is split into at most three parts, because the third part may be a guest tag that itself contains dots.
-    return Object.hasOwn(configSchema.shape, group) ? [{ pair, path: [group, name, ...(rest === undefined ? [] : [rest])] }] : [];
-  });
-  contents.items = contents.items.filter((pair) => !dotted.some((other) => other.pair === pair));
-  for (const { pair, path } of dotted) setAtPath(contents, path, pair.value, (pair.key as Scalar).range);
-}
-
-function setAtPath(map: YAMLMap, [name = '', ...rest]: readonly string[], value: unknown, range: Scalar['range']): void {
-  const existing = map.items.find(({ key }) => isScalar(key) && String(key.value) === name);
-  if (rest.length === 0) return void map.items.push(new Pair<unknown, unknown>(createScalar(name, range), value));
-  if (isMap(existing?.value)) return setAtPath(existing.value, rest, value, range);
-  const inner = new YAMLMap();
-  inner.range = range ?? null;
-  setAtPath(inner, rest, value, range);
-  if (existing !== undefined && isScalar(existing.value) && existing.value.value === null) existing.value = inner;
-  else map.items.push(new Pair<unknown, unknown>(createScalar(name, range), inner));
-}
-
-function createScalar(value: string, range: Scalar['range']): Scalar {
-  const scalar = new Scalar(value);
-  scalar.range = range ?? null;
-  return scalar;
 }

@@ -1,7 +1,7 @@
 /** Looks up guests, other machines and UniFi controllers in the configuration, and the settings that apply to each. */
 import { parseHostAndPort } from '../model/network/address.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import type { GuestKind, SshTarget } from '../model/guests/guest.ts';
+import type { GuestFacts, GuestKind, SshTarget } from '../model/guests/guest.ts';
 import { parseQuantity } from './parsing/quantity.ts';
 import type { Config } from './schema.ts';
 
@@ -33,15 +33,15 @@ export function listUnifiControllers({ machines }: Pick<Config, 'machines'>): re
 
 const defaultMachineSettings: MachineSettings = { snapshot: false, checks: [] };
 
-/** Returns the patch settings of a guest, or `undefined` if the guest is neither listed under `guests.patch` nor selected by a tag. */
+/** Returns the patch settings of a guest, or `undefined` if the configuration does not select it for patching. */
 export function findGuestPatchConfig(
   { guests }: Pick<Config, 'guests'>,
-  { vmid, name, tags }: { readonly vmid: number; readonly name: string; readonly tags: readonly string[] },
+  { vmid, name, tags, template = false }: Pick<GuestFacts, 'vmid' | 'name' | 'tags'> & { readonly template?: boolean },
 ): GuestPatchConfig | undefined {
-  return (
-    findGuestConfigByVmid({ guests }, vmid) ??
-    (tags.some((tag) => guests.patch_tags.includes(tag)) ? { name, ...defaultMachineSettings } : undefined)
-  );
+  const hasTagIn = (list: readonly string[]) => tags.some((tag) => list.includes(tag));
+  // Under `patch_all`, templates and excluded guests are not selected at all. Otherwise every run would report them as skipped.
+  const isSelected = hasTagIn(guests.patch_tags) || (guests.patch_all && !template && !hasTagIn(guests.never_patch_tags));
+  return findGuestConfigByVmid({ guests }, vmid) ?? (isSelected ? { name, ...defaultMachineSettings } : undefined);
 }
 
 /** Returns the guest's entry under `guests.patch`. A guest that is selected only by a tag has no entry, so the result is `undefined`. */

@@ -2,25 +2,20 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { redundancySystems } from '../model/cluster/storage-redundancy.ts';
-import { guestPolicies } from '../model/guests/evacuation-method.ts';
 import { parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { parseScheduleEntry } from '../model/time/schedule.ts';
 import { certificateSchema, isPublicCaName } from './sections/certificates.ts';
 import { exportersSchema, prometheusSchema } from './sections/exporters.ts';
 import { findDuplicateMachines } from './duplicate-machines.ts';
-import { guestPatchSchema, holdPathsSchema, machineSchema } from './sections/machines.ts';
+import { holdPathsSchema, machineSchema } from './sections/machines.ts';
 import type { WithConfigSource } from './source.ts';
 import { parseQuantity } from './parsing/quantity.ts';
-import { receiverSchema, defaultReceivers, httpUrlSchema } from './sections/receivers.ts';
+import { receiverSchema, defaultReceivers, isHttpUrlWithoutLogin } from './sections/receivers.ts';
 import { isNodeOnlyReference, listNodeAndGuestReferences, explainInvalidMachineName, resolveMachineReferences } from './references.ts';
-import {
-  absolutePathSchema,
-  configEntryNameSchema,
-  machineNameSchema,
-  addSchemaIssue,
-  userNameSchema,
-  vmidKeySchema,
-} from './sections/value-schemas.ts';
+import { absolutePathSchema, configEntryNameSchema, machineNameSchema, addSchemaIssue, userNameSchema } from './sections/value-schemas.ts';
+import { cleanUpModes, guestsSchema } from './sections/guests.ts';
+import { booleanKey, enumKey, integerKey, unlimited } from './sections/key-builders.ts';
+import { attemptsSchema, deadlinesSchema, limitsSchema } from './sections/limits.ts';
 import { hooksSchema } from './sections/hooks.ts';
 import { alertmanagerSchema } from './sections/alertmanager.ts';
 
@@ -30,19 +25,9 @@ const nodeNameSchema = z
   .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node')
   .overwrite((text) => text.replace(/\..*/, ''));
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
-const tagSchema = z.string().regex(/^[A-Za-z0-9_][A-Za-z0-9_.+-]*$/, 'must be a tag');
 
-const booleanKey = (defaultValue: boolean, description: string) => z.boolean().default(defaultValue).describe(description);
-const integerKey = (defaultValue: number, min: number, max: number, description: string) =>
-  z.int().min(min).max(max).default(defaultValue).describe(description);
-const unlimited = Number.MAX_SAFE_INTEGER;
-const minutesKey = (defaultValue: number, description: string) => integerKey(defaultValue, 1, 1440, `${description}, in minutes.`);
-const attemptsKey = (defaultValue: number, description: string) => integerKey(defaultValue, 1, 20, `${description}.`);
-const enumKey = <const Words extends readonly [string, ...string[]]>(choices: Words, defaultValue: Words[number], description: string) =>
-  z.enum(choices).default(defaultValue).describe(description);
-
+const webAddressRequirement = 'must be auto, or the URL of the Proxmox VE web interface, such as https://pve.example.org:8006';
 const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
-const cleanUpModes = ['none', 'kernels', 'autoclean', 'autoremove'] as const;
 
 const keysSchema = z.strictObject({
   schedule: z
@@ -84,50 +69,7 @@ const keysSchema = z.strictObject({
     .describe(
       'Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests. An excluded node may be switched off, as long as the other nodes keep quorum during each reboot.',
     ),
-  guests: z
-    .strictObject({
-      default: z
-        .enum(guestPolicies)
-        .default('migrate')
-        .describe(
-          'What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot be moved as configured blocks its node in the same way. See `docs/guests.md` for how to choose.',
-        ),
-      by_tag: z
-        .record(z.string(), z.enum(guestPolicies))
-        .default({})
-        .describe(
-          'The policy for guests with a given tag, with the same values as `guests.default`. `by_vmid` overrides a tag, and a tag overrides the default. A guest whose tags disagree blocks its node until `by_vmid` decides.',
-        ),
-      by_vmid: z
-        .record(vmidKeySchema, z.enum(guestPolicies))
-        .default({})
-        .describe('The policy for individual guests, by VMID, with the same values as `guests.default`.'),
-      patch: z
-        .record(vmidKeySchema, guestPatchSchema)
-        .default({})
-        .describe(
-          'Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update` is a shell command that updates the application in the guest in every run, such as `pihole -up`. `ssh: USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.',
-        ),
-      patch_tags: z
-        .array(tagSchema)
-        .default([])
-        .describe(
-          'Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`, their names are not checked.',
-        ),
-      never_patch_tags: z
-        .array(tagSchema)
-        .default([])
-        .describe('Guests with one of these tags are never patched, even if `guests.patch` or `guests.patch_tags` selects them.'),
-      clean_up: enumKey(
-        cleanUpModes,
-        'kernels',
-        'What to delete in guests and other machines after they were patched, with the same values as the top-level `clean_up`. If that is `none`, nothing is deleted here either.',
-      ),
-    })
-    .prefault({})
-    .describe(
-      'How guests are moved and patched. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.',
-    ),
+  guests: guestsSchema,
   machines: z
     .record(machineNameSchema, machineSchema)
     .default({})
@@ -160,13 +102,13 @@ const keysSchema = z.strictObject({
     .record(configEntryNameSchema, receiverSchema)
     .default(defaultReceivers)
     .describe(
-      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',
+      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',
     ),
   announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
   web_address: z
-    .union([z.literal('auto'), httpUrlSchema.overwrite((text) => (URL.canParse(text) ? new URL(text).origin : text))], {
-      error: 'must be the URL of the Proxmox VE web interface, such as https://pve.example.org:8006, or auto',
-    })
+    .string(webAddressRequirement)
+    .refine((text) => normalizeWebAddress(text) !== undefined, webAddressRequirement)
+    .overwrite((text) => normalizeWebAddress(text) ?? text)
     .default('auto')
     .describe(
       'The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web page (`proxroll page on`) uses the same host name.',
@@ -325,101 +267,9 @@ const keysSchema = z.strictObject({
     })
     .prefault({})
     .describe('Metrics for Prometheus; see `docs/notifications.md` for the list.'),
-  limits: z
-    .strictObject({
-      root_used_percent: integerKey(
-        90,
-        1,
-        100,
-        'The maximum usage of the root file system, in percent. A machine that is above it is not patched.',
-      ),
-      boot_free_mib: integerKey(200, 0, unlimited, 'Free space needed in `/boot` and on the EFI partition for a new kernel, in MiB.'),
-      memory_reserve_percent: integerKey(10, 0, 90, 'The percentage of memory that must stay free on a node when guests migrate to it.'),
-      copied_disks_gib: integerKey(
-        100,
-        1,
-        unlimited,
-        'The maximum total size of the local disks that `migrate-with-disks` copies for one guest, in GiB.',
-      ),
-      replica_age_minutes: integerKey(
-        60,
-        1,
-        unlimited,
-        'A replica that is older than this many minutes is synced before its guest migrates to it. If its replication job is failing, the guest cannot migrate there.',
-      ),
-      clock_offset_ms: integerKey(
-        2000,
-        100,
-        unlimited,
-        'How far the clocks of two nodes may differ, in milliseconds. The HA manager complains about 2 s or more.',
-      ),
-      failed_nodes: integerKey(
-        0,
-        0,
-        unlimited,
-        'How many nodes may be skipped because they could not be emptied, before the run pauses. A node that is half patched or does not come back always pauses the run.',
-      ),
-      guests_at_once: integerKey(
-        4,
-        1,
-        16,
-        'How many guests are patched at the same time. The run starts with one guest and doubles the number as they succeed. Guests are always restarted one at a time.',
-      ),
-      moves_at_once: integerKey(
-        2,
-        1,
-        16,
-        'The maximum number of guests that migrate off a node, or back to it, at once. The total, including HA migrations, never exceeds `max_workers` in datacenter.cfg.',
-      ),
-      moves_to_one: integerKey(
-        2,
-        1,
-        16,
-        'The maximum number of guests that migrate to one node at once, including HA migrations. `max_workers` applies here too.',
-      ),
-    })
-    .prefault({})
-    .describe('Limits and thresholds.'),
-  deadlines: z
-    .strictObject({
-      refresh: minutesKey(10, 'Timeout for `apt-get update`'),
-      fetch: minutesKey(60, 'Timeout for downloading packages'),
-      maintenance: minutesKey(10, 'Timeout for the HA manager to put a node into maintenance mode, or take it out'),
-      drain: minutesKey(
-        120,
-        'Timeout for moving all guests off a node; also the longest wait for a backup, another task or Ceph rebalancing that delays a node or a scheduled run',
-      ),
-      guest: minutesKey(
-        30,
-        'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)',
-      ),
-      upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
-      update: minutesKey(20, 'Time after which the `update` command of a guest or machine is stopped and counts as failed'),
-      reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
-      run: integerKey(1440, 1, 43_200, 'Time after which a run does not begin work on another node (pauses are not counted), in minutes.'),
-      rejoin: minutesKey(
-        20,
-        'Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its guests is not counted)',
-      ),
-    })
-    .prefault({})
-    .describe('How long a step may take before the run pauses.'),
-  attempts: z
-    .strictObject({
-      refresh: attemptsKey(3, 'Attempts for `apt-get update`'),
-      fetch: attemptsKey(3, 'Attempts for downloading packages'),
-      guest: attemptsKey(
-        2,
-        'Attempts to migrate a guest off its node (with a different target each time, if possible), and to live-migrate it back',
-      ),
-      upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
-      reboot: attemptsKey(3, 'Attempts for the reboot command, if the node did not reboot'),
-      other: attemptsKey(3, 'Number of attempts for all other steps, which are safe to repeat'),
-    })
-    .prefault({})
-    .describe(
-      'How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step already took effect. Retries are logged.',
-    ),
+  limits: limitsSchema,
+  deadlines: deadlinesSchema,
+  attempts: attemptsSchema,
 });
 
 /** Adds the validation rules that involve more than one configuration key. */
@@ -451,6 +301,13 @@ export const configSchema = crossCheckedSchema.check(
     { when: () => true },
   ),
 );
+
+/** Reduces a URL to its origin. A host with a port gets `https://`, because the Proxmox VE web interface offers nothing else. */
+function normalizeWebAddress(text: string): string | undefined {
+  if (text.toLowerCase() === 'auto') return 'auto';
+  const url = /^[^/]+:\d+(\/.*)?$/.test(text) ? `https://${text}` : text;
+  return isHttpUrlWithoutLogin(url) ? new URL(url).origin : undefined;
+}
 
 function isTimeZone(name: string): boolean {
   if (name === 'local') return true;

@@ -33,7 +33,7 @@ const rejected: readonly [obligation: string, text: string, problems: readonly s
   [
     'a key like nothing we know',
     'guests:\n  colour: red\n',
-    ['/c.yaml:2:3: unknown key guests.colour: valid keys are default, by_tag, by_vmid, patch, patch_tags, never_patch_tags, clean_up'],
+    ['/c.yaml:2:3: unknown key guests.colour: remove it, or look up the key in docs/guests.md'],
   ],
   [
     'machines without a way in, with two, of an unknown kind, and named twice',
@@ -240,7 +240,7 @@ machines:
     'several problems: all of them, in the order of the file',
     'foo: 1\nlimits:\n  root_used_percent: no\ndrain: sometimes\ndrain: auto\nhold_paths: [a, b]\n',
     [
-      `/c.yaml:1:1: unknown key foo: valid keys are ${Object.keys(configSchema.shape).join(', ')}`,
+      '/c.yaml:1:1: unknown key foo: remove it, or look up the key with: man proxroll-config',
       '/c.yaml:3:22: limits.root_used_percent must be a number, in percent, not "no"',
       '/c.yaml:5:1: drain is defined twice (lines 4 and 5): remove one of them',
       '/c.yaml:6:14: hold_paths must be an absolute path, not "a"',
@@ -286,6 +286,7 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
         by_tag: {},
         by_vmid: { '101': 'block' },
         patch: {},
+        patch_all: false,
         patch_tags: [],
         never_patch_tags: [],
         clean_up: 'kernels',
@@ -300,7 +301,16 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
     'drain: Always\nguests: { default: SHUTDOWN }\n',
     {
       drain: 'always',
-      guests: { default: 'shutdown', by_tag: {}, by_vmid: {}, patch: {}, patch_tags: [], never_patch_tags: [], clean_up: 'kernels' },
+      guests: {
+        default: 'shutdown',
+        by_tag: {},
+        by_vmid: {},
+        patch: {},
+        patch_all: false,
+        patch_tags: [],
+        never_patch_tags: [],
+        clean_up: 'kernels',
+      },
     },
   ],
   ['yes and no, and a number in quotes', 'return_guests: No\nkeep_runs: "50"\n', { return_guests: false, keep_runs: 50 }],

@@ -4,8 +4,10 @@
  */
 import type { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
+import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { meansNone, splitListEntries } from './list-text.ts';
 import { parseQuantity } from './quantity.ts';
 import { inlineSecretMessage } from '../sections/receivers.ts';
 import { configSchema } from '../schema.ts';
@@ -19,7 +21,7 @@ const maxRounds = 5;
 
 /** Returns the raw configuration with its values converted to fit the schema. Real mistakes are left for the schema to report. */
 export function coerceConfigValues(value: unknown): unknown {
-  let config = splitHostUrls(value);
+  let config = expandWholeDayWindows(splitHostUrls(value));
   for (let round = 0; round < maxRounds; round++) {
     const issues = configSchema.safeParse(config).error?.issues ?? [];
     const next = applyChanges(config, collectChanges(issues, config));
@@ -91,7 +93,7 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   if (issue.message === inlineSecretMessage && typeof rawValue === 'string' && secretFilePattern.test(rawValue)) return { file: rawValue };
   if (expected === 'array' && typeof rawValue === 'number') return [rawValue];
   if (expected === 'array' && typeof rawValue === 'string')
-    return keysWithCommasPattern.test(issue.path.join('.')) ? [rawValue] : splitEntries(rawValue);
+    return keysWithCommasPattern.test(issue.path.join('.')) ? [rawValue] : splitListEntries(rawValue);
   if ((expected === 'record' || expected === 'object') && Array.isArray(rawValue))
     return convertListToMapping(rawValue, issue.path) ?? rawValue;
   if (expected === 'boolean') return parseBoolean(rawValue) ?? rawValue;
@@ -131,12 +133,14 @@ const timeKeys: ReadonlySet<PropertyKey | undefined> = new Set(['schedule', 'win
 
 function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
   const [group, key] = path;
+  // Without this rule, `wait_for: none` would wait for an alert that is called none.
+  if (group === 'alertmanager' && path.length === 2) return isList && (meansNone(rawValue) || (key === 'wait_for' && rawValue === null));
   if (path.length > 2 || (key !== undefined && group !== 'guests')) return false;
   // A key has the value null when all lines below it are commented out.
   if (rawValue === null) return !keysWithNonEmptyDefault.has(group);
   // Words such as `none` or `off` normally become an empty list, but not under `windows` or `schedule`. `windows: none` could mean either
   // "at any time" or "never", and an empty `schedule` would select the default schedule instead of turning the timer off.
-  return isList && !timeKeys.has(group) && typeof rawValue === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(rawValue);
+  return isList && !timeKeys.has(group) && meansNone(rawValue);
 }
 
 /**
@@ -145,13 +149,18 @@ function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boo
  */
 const keysWithCommasPattern = /^(schedule|windows)$|\.checks$/;
 
-/** Splits at commas and semicolons outside quotes, so `"Some, Body" <me@example.org>, you@example.org` has two entries. */
-function splitEntries(text: string): readonly string[] {
-  const entries = (text.match(/(?:"[^"]*"|[^",;])+/g) ?? []).map((entry) => entry.trim()).filter((entry) => entry !== '');
-  return entries.length === 0 ? [text] : entries;
+/**
+ * Turns `windows: weekends` into a window that covers those whole days. This is done only if no entry has times, because YAML splits the
+ * unquoted `[sat,sun 04:00-08:00]` at its comma, and that `sat` does not mean all of Saturday.
+ */
+function expandWholeDayWindows(config: unknown): unknown {
+  if (!isYamlMapping(config) || config['windows'] === undefined) return config;
+  const windows = [config['windows']].flat().map((days) => (typeof days === 'string' ? `${days} 00:00-24:00` : ''));
+  return windows.every((text) => parseMaintenanceWindow(text) !== undefined) ? { ...config, windows } : config;
 }
 
 function parseBoolean(rawValue: unknown): boolean | undefined {
+  if (typeof rawValue === 'boolean') return rawValue;
   if (rawValue === 1 || rawValue === 0) return rawValue === 1;
   const [, on, off] =
     (typeof rawValue === 'string' && /^\s*(?:(y|yes|on|true|1|enabled?)|(n|no|off|false|0|disabled?))\s*$/i.exec(rawValue)) || [];
@@ -186,10 +195,21 @@ const choiceSynonyms: Readonly<Record<string, readonly string[]>> = {
   migrate: ['move', 'livemigrate', 'migration'],
   warning: ['warn', 'warnings'],
   error: ['errors'],
+  'when-needed': ['auto', 'ifneeded', 'asneeded', 'ifrequired', 'whenrequired', 'ifnecessary', 'whennecessary'],
+  full: ['all', 'everything', 'distupgrade', 'fullupgrade'],
+  security: ['securityonly', 'onlysecurity', 'securityupdates'],
+  quick: ['kexec'],
+  'go-on': ['continue', 'proceed'],
+  run: ['runs'],
+  nodes: ['node'],
+  guests: ['guest'],
+  machines: ['machine'],
 };
 
 function matchChoice(allowed: readonly string[], rawValue: unknown): string | undefined {
   if (parseBoolean(rawValue) === false) return allowed.find((word) => word === 'never' || word === 'none');
+  // `reboot: true` is unambiguous only where `always` is not offered, as for a guest.
+  if (parseBoolean(rawValue) === true) return allowed.join() === 'when-needed,never' ? 'when-needed' : undefined;
   if (typeof rawValue !== 'string') return undefined;
   const word = normalizeWord(rawValue);
   return allowed.find((choice) => normalizeWord(choice) === word || choiceSynonyms[choice]?.includes(word));

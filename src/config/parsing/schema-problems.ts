@@ -1,10 +1,10 @@
 /** Turns zod's validation issues into plain messages that say what to write instead. */
 import type { z } from 'zod';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
-import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
-import { parseScheduleEntry } from '../../model/time/schedule.ts';
 import { findClosestMatch } from './did-you-mean.ts';
-import { listConfigKeys, isYamlMapping, listAllowedConfigKeys, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { describeUnknownKey } from './unknown-keys.ts';
+import { findValueHint } from './value-hints.ts';
 import { parseMacAddress } from '../sections/value-schemas.ts';
 
 export interface SchemaProblem {
@@ -69,7 +69,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
     return branch.flatMap((inner) => describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, value, rawValue));
   // List indexes are left out of the key's name.
   const name = path.filter((_, at) => !Array.isArray(getValueAtPath(value, path.slice(0, at)))).join('.') || 'the configuration';
-  if (path.length > 0 && found === undefined && (issue.code === 'invalid_type' || issue.code === 'invalid_union'))
+  if (path.length > 0 && found === undefined && isAboutWholeValue({ ...issue, path: [] }))
     return [
       {
         path,
@@ -169,11 +169,12 @@ function listChoices(issue: z.core.$ZodIssue): readonly string[] | undefined {
 }
 
 function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: unknown, config: unknown): string {
+  const hint = findValueHint(path, value, getValueAtPath(config, path.slice(0, -1)));
+  if (hint !== undefined) return `: ${hint}`;
   if (typeof value !== 'string') return '';
   const suggestion = findClosestMatch(value, listChoices(issue) ?? []);
   if (suggestion !== undefined) return `: did you mean ${suggestion}?`;
-  if (path[0] === 'schedule') return formatScheduleHint(value);
-  if (path[0] === 'windows') return formatWindowHint(value);
+  if (path[0] === 'schedule' || path[0] === 'windows') return '';
   if (value.startsWith('~/') && requiresAbsolutePath(issue)) return `: write /root${value.slice(1)}`;
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
 }
@@ -181,25 +182,6 @@ function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: u
 function requiresAbsolutePath(issue: z.core.$ZodIssue): boolean {
   if (issue.code !== 'invalid_format') return false;
   return issue.format === 'regex' ? issue.pattern?.startsWith('/^\\/') === true : 'prefix' in issue && issue.prefix === '/';
-}
-
-/**
- * Returns a hint for an invalid maintenance window. A common mistake is the unquoted `[sat,sun 04:00-08:00]`, which YAML splits at the
- * comma into two entries.
- */
-function formatWindowHint(text: string): string {
-  if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `: for every day write: daily ${text}`;
-  return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined ? '' : `: put the whole window in quotes: ['sat,sun 04:00-08:00']`;
-}
-
-/** Returns a hint for a schedule that lacks its days or its time, or that is meant to turn the timer off. */
-function formatScheduleHint(text: string): string {
-  if (/^(none|no|off|never|manual|disabled?)$/i.test(text)) return ': to turn the timer off, run: systemctl disable --now proxroll.timer';
-  if (parseScheduleEntry(`daily ${text}`) !== undefined && /^\d/.test(text)) return `: for every day write: daily ${text}`;
-  if (parseMaintenanceWindow(text) !== undefined) return ': give only the start time here, and put the range in windows';
-  return parseScheduleEntry(`${text} 04:00`) === undefined
-    ? ''
-    : `: add a time, and put an entry with a comma in quotes: ['sat,sun 04:00']`;
 }
 
 /** Suggests a list if one text contains several words, such as `pve1 pve2`. */
@@ -256,6 +238,9 @@ export const configValueExamples: Readonly<Record<string, string>> = {
   'schedule.*': "'sun 04:00'",
   windows: "['sun 03:00-07:00']",
   'windows.*': "'sun 03:00-07:00'",
+  hooks: '{ drain: { for: nodes, before: /usr/local/sbin/drain } }',
+  'hooks.*': '{ for: nodes, before: /usr/local/sbin/drain }',
+  backups: '{ newest: 2d }',
   receivers: '{ me: { kind: mail, to: [root] } }',
   'receivers.*': '{ kind: mail, to: [root] }',
   'receivers.*.to': '[me@example.org]',
@@ -273,48 +258,4 @@ function findExample(path: readonly string[]): string | undefined {
     return parts.length === path.length && parts.every((part, at) => part === '*' || part === path[at]);
   });
   return found?.[1];
-}
-
-/** Maps each configuration key to the names that other programs use for the same setting, so that an error can suggest the right key. */
-const keySynonyms: Readonly<Record<string, readonly string[]>> = {
-  host: ['ip', 'ipaddress', 'ipaddr', 'address', 'addr', 'hostname', 'server'],
-  vmid: ['id', 'ctid', 'vm', 'ct', 'guest'],
-  kind: ['type'],
-  user: ['username', 'login', 'sshuser', 'email', 'mail', 'identity'],
-  names: ['domains', 'domain', 'hostnames', 'san'],
-  certificate: ['cert', 'crt', 'fullchain'],
-  server: ['url', 'host', 'address'],
-  to: ['recipient', 'recipients', 'email', 'address'],
-  on: ['hosts', 'machines', 'machine', 'nodes', 'node', 'targets', 'host', 'vmid', 'vm', 'ct'],
-  file: ['path'],
-  key: ['apikey', 'token'],
-  url: ['webhook', 'address'],
-};
-
-/**
- * Returns the message for an unknown key, and the key that was most likely intended.
- *
- * @param config The configuration as parsed so far.
- */
-function describeUnknownKey(path: readonly string[], config: unknown): { readonly what: string; readonly suggestion?: readonly string[] } {
-  const group = path.slice(0, -1);
-  const key = path[path.length - 1] ?? '';
-  const allowedKeys = listAllowedConfigKeys(group, config);
-  const word = key.toLowerCase().replaceAll(/[\s_-]/g, '');
-  const intendedKey = findClosestMatch(key, allowedKeys) ?? allowedKeys.find((known) => keySynonyms[known]?.includes(word));
-  const what = `unknown key ${path.join('.')}`;
-  if (intendedKey === undefined)
-    return { what: `${what}: ${suggestOtherLocation(group, key, allowedKeys) ?? `valid keys are ${allowedKeys.join(', ')}`}` };
-  const suggestion = [...group, intendedKey];
-  return { what: `${what}: did you mean ${suggestion.join('.')}?`, suggestion };
-}
-
-function suggestOtherLocation(group: readonly string[], key: string, allowedKeys: readonly string[]): string | undefined {
-  if (group.join('.') === 'guests' && /^\d+$/.test(key)) return `write \`by_vmid: { ${key}: … }\``;
-  if (key === 'password' && allowedKeys.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
-  const keys = listConfigKeys();
-  const nestedKey = keys.find(({ path }) => path.length > 1 && path.join('.') === key);
-  if (nestedKey !== undefined) return `write \`${nestedKey.path.join(': { ')}: …${' }'.repeat(nestedKey.path.length - 1)}\``;
-  const other = keys.find(({ path }) => path[path.length - 1] === key);
-  return other === undefined ? undefined : `the correct key is ${other.path.join('.')}`;
 }

@@ -118,7 +118,7 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
         seen.set(canonicalKey, first ?? pair);
         if (first === undefined) continue;
         const [from = 0, at = 0] = [first.key, pair.key].map((key) => (key as Scalar).range?.[0]);
-        const what = isMap(first.value) && isMap(pair.value) ? 'merge them' : 'remove one of them';
+        const what = isMap(first.value) && isMap(pair.value) ? 'merge them, or rename one of them' : 'remove one of them';
         found.push({ at, what: `${name} is defined twice (lines ${lines.linePos(from).line} and ${lines.linePos(at).line}): ${what}` });
       }
     },

@@ -25,6 +25,8 @@ const serviceCheckSchema = z
 const updateCommandSchema = z
   .string('must be a shell command, such as pihole -up')
   .refine((text) => text.trim() !== '', 'must be a shell command, such as pihole -up')
+  // These words are meant as a switch, and `yes` would even start a program that never ends.
+  .refine((text) => !/^(yes|no|on|off|none|never|always|auto)$/i.test(text.trim()), 'must be a shell command, such as pihole -up')
   .refine((text) => text.length <= 4000, 'is longer than 4000 characters: put it into a script on the machine, and name that script here')
   .refine((text) => !/[^\P{Cc}\n\t]/u.test(text), 'must not contain control characters');
 const commonKeys = {

@@ -90,10 +90,10 @@ function formatFinding(finding: Finding, similar: readonly Finding[], options: T
     ...formatFixes(finding, indent, options),
     ...(similar.length === 0 ? [] : wrapWithIndent(`${indent}also: `, similar.map((other) => other.subject).join(', '), width)),
   ];
-  return `${lines.join('\n')}\n`;
+  return `${lines.join('\n').trimEnd()}\n`;
 }
 
-/** Configuration snippets are printed on their own lines, so that they can be copied. */
+/** Configuration snippets are not indented, because YAML would attach an indented line to whatever precedes it in the file. */
 function formatFixes(
   { next, fixes }: Finding,
   indent: string,
@@ -105,7 +105,7 @@ function formatFixes(
     const where = fixes.findIndex((fix) => fix.lines !== undefined) === index ? `; add to ${configFile}:` : ':';
     return [
       ...wrapWithIndent(`${indent}${label}`, `${how}${lines.length === 0 ? '' : where}`, width),
-      ...lines.map((line) => `${indent}          ${line}`),
+      ...(lines.length === 0 ? [] : ['', ...lines, '']),
     ];
   });
 }

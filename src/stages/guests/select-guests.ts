@@ -1,6 +1,6 @@
 /**
- * Selects the guests to patch. The configuration selects a guest either by a tag or by its VMID and name. In the second case, both the VMID
- * and the name must match.
+ * Selects the guests to patch. The configuration selects all guests, those with certain tags, or individual ones by VMID and name. In the
+ * last case, both the VMID and the name must match.
  */
 import {
   findGuestConfigByVmid,
@@ -23,7 +23,9 @@ export function selectGuestsToPatch(
   const { guests: wanted } = config;
   const formatSubject = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
   if (!cluster.guests.known) {
-    const subjects = [...Object.keys(wanted.patch).map(formatSubject), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
+    const subjects = wanted.patch_all
+      ? ['all guests']
+      : [...Object.keys(wanted.patch).map(formatSubject), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
     const why = `cannot list the guests of the cluster: ${cluster.guests.why}`;
     return { machines: [], left: subjects.map((subject) => ({ subject, why, lift: fixAndCheck })) };
   }

@@ -206,7 +206,7 @@ const rejected: readonly (readonly [plain: string, other: string, problem: strin
   [
     "windows: ['sun 03:00-07:00']",
     'windows: none',
-    'windows must be days and times, such as `sat,sun 04:00-08:00` or `mon-fri 22:00-02:00`, not "none"',
+    'windows must be days and times, such as `sat,sun 04:00-08:00` or `mon-fri 22:00-02:00`, not "none": to allow any time, remove the line; to prevent runs, use: proxroll hold',
   ],
   ['drain: 90', 'drain: 1,5', 'a comma ends the value of drain: put a list of values in [ ], or quote a value that contains a comma'],
   ['copied_disks_gib: 2048', 'copied_disks_gib: 2.048', '2.048 could be 2.048 or 2048: write the number without a dot'],

@@ -1,5 +1,4 @@
 /** Reports an offline node. It blocks the run unless it is an excluded node that is switched off. */
-import { isSetInConfigFile } from '../../../../config/source.ts';
 import { judgeOfflineNode, type OfflineNodeVerdict } from '../../../../gates/offline-nodes.ts';
 import type { NodeFacts } from '../../../../model/cluster/node.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
@@ -42,9 +41,7 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
   const offlineNames = context.cluster.nodes.filter(({ online }) => !online).map((other) => other.name);
   const fixes = [
     { how: start },
-    isSetInConfigFile(context.config, ['excluded_nodes'])
-      ? { how: `if it is meant to be off, add ${name} to excluded_nodes` }
-      : { how: 'if it is meant to be off, continue without it', lines: [`excluded_nodes: [${offlineNames.join(', ')}]`] },
+    { how: 'if it is meant to be off, continue without it', lines: [`excluded_nodes: [${offlineNames.join(', ')}]`] },
     { how: remove },
   ];
   return { ...offline, severity: 'blocker', next: formatSuggestedFixes(fixes), fixes };

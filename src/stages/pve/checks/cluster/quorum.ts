@@ -1,5 +1,5 @@
 /** Checks that the cluster has quorum and keeps it while each node reboots. */
-import { isSetInConfigFile } from '../../../../config/source.ts';
+import { buildSettingFix } from '../setting-fix.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
@@ -108,10 +108,9 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
       seen: `${seen}; ${consequence}`,
       next: 'no action needed; adding a quorum device would keep the cluster quorate during reboots',
     };
-  const configLine = 'accept_quorum_loss: true';
   const fixes = [
     { how: 'add a quorum device (pvecm qdevice setup)' },
-    isSetInConfigFile(config, ['accept_quorum_loss']) ? { how: `accept it with ${configLine}` } : { how: 'accept it', lines: [configLine] },
+    buildSettingFix(config, 'accept it', ['accept_quorum_loss'], 'true'),
   ];
   return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatSuggestedFixes(fixes), fixes };
 }

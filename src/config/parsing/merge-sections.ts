@@ -1,0 +1,158 @@
+/**
+ * Merges sections that appear more than once in the configuration file, so that the lines that proxroll prints can be appended to any
+ * existing file. Keys that contradict each other stay in the document, where the check for duplicate keys reports both lines.
+ */
+import { isMap, isNode, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Document, type Node } from 'yaml';
+import { configSchema } from '../schema.ts';
+import { meansNone, splitListEntries } from './list-text.ts';
+
+/**
+ * These lists are sets of names, so a repeated key adds to them. Other lists are never joined: a second `windows` line may be meant to
+ * replace the first, and joining them would allow reboots at both times.
+ */
+const additiveLists: ReadonlySet<string> = new Set([
+  'excluded_nodes',
+  'never_migrate_to',
+  'upgrade_also',
+  'allow_removals',
+  'harmless_ceph_checks',
+  'unchecked_storage',
+  'guests.patch_tags',
+  'guests.never_patch_tags',
+]);
+
+/** Each of these sections has a short form, which sets this one key. For example, `guests: shutdown` sets `guests.default`. */
+const shortFormKeys: ReadonlyMap<string, string> = new Map([
+  ['guests', 'default'],
+  ['alertmanager', 'server'],
+  ['prometheus', 'server'],
+]);
+
+/** The mappings that were created for dotted keys. They name one setting exactly, so they may be merged into any existing mapping. */
+type DottedMappings = Set<unknown>;
+
+/** Changes the document in place. Every key and value keeps its position in the text. */
+export function mergeRepeatedSections({ contents }: Document): void {
+  if (!isMap(contents)) return;
+  const dotted: DottedMappings = new Set();
+  const root: YAMLMap = contents;
+  root.items = root.items.map((pair) => unfoldDottedKey(pair, dotted));
+  mergeKeys(root, [], dotted);
+}
+
+/** Turns `guests.default: shutdown` into `guests: { default: shutdown }`. */
+function unfoldDottedKey(pair: Pair, dotted: DottedMappings): Pair {
+  const { key } = pair;
+  if (!isScalar(key)) return pair;
+  // The key is split into at most three parts, because the third part may be a guest tag that itself contains dots.
+  const [, section = '', name = '', rest] = /^([^.]+)\.([^.]+)(?:\.(.+))?$/.exec(String(key.value)) ?? [];
+  if (!Object.hasOwn(configSchema.shape, section)) return pair;
+  const wrap = (innerKey: string, value: unknown): YAMLMap => {
+    const map = createMapping(innerKey, value, key);
+    dotted.add(map);
+    return map;
+  };
+  return new Pair(createScalar(section, key), wrap(name, rest === undefined ? pair.value : wrap(rest, pair.value)));
+}
+
+function mergeKeys(map: YAMLMap, path: readonly string[], dotted: DottedMappings): void {
+  const firstByKey = new Map<string, Pair>();
+  map.items = map.items
+    .map((pair) => (path.join('.') === 'guests' ? expandPatchAll(pair) : pair))
+    .filter((pair) => {
+      if (!isScalar(pair.key)) return true;
+      const name = String(pair.key.value);
+      const first = firstByKey.get(name);
+      if (first === undefined) return firstByKey.set(name, pair);
+      const merged = mergeValues(first.value, pair.value, [...path, name], dotted);
+      if (merged !== undefined) first.value = merged;
+      return merged === undefined;
+    });
+  for (const { key, value } of map.items) if (isScalar(key) && isMap(value)) mergeKeys(value, [...path, String(key.value)], dotted);
+}
+
+/** Turns `patch: all` into `patch_all: true`, so that a second `patch` key can still hold the options of individual guests. */
+function expandPatchAll(pair: Pair): Pair {
+  const { key, value } = pair;
+  const isPatchAll = isScalar(key) && key.value === 'patch' && isScalar(value) && /^(all|\*)$/i.test(String(value.value));
+  return isPatchAll ? new Pair(createScalar('patch_all', key), createScalar(true, value)) : pair;
+}
+
+/** Combines two values of the same key. Returns `undefined` if they conflict. */
+function mergeValues(first: unknown, second: unknown, path: readonly string[], dotted: DottedMappings): Node | undefined {
+  // Changing a value that has an anchor would also change every alias of it.
+  if (!isNode(first) || !isNode(second) || first.anchor !== undefined || second.anchor !== undefined) return undefined;
+  if (isBlank(second) || isSameValue(first, second)) return first;
+  if (isBlank(first)) return second;
+  const name = path.join('.');
+  if (additiveLists.has(name)) return joinLists(first, second);
+  if (!mayMergeMappings(path, [first, second], dotted)) return undefined;
+  if (isSeq(first) && isMap(second)) return appendEntriesToList(first, second);
+  if (isMap(second) && isScalar(first) && meansNone(first.value)) return shortFormKeys.has(name) ? undefined : second;
+  const [target, addition] = [first, second].map((value) => expandShortForm(value, name));
+  if (!isMap(target) || !isMap(addition)) return undefined;
+  for (const pair of addition.items) target.items.push(pair);
+  return target;
+}
+
+/** A key has no value if all lines below it are commented out. */
+function isBlank(value: Node): boolean {
+  return isScalar(value) && value.value === null;
+}
+
+function isSameValue(first: Node, second: Node): boolean {
+  return isScalar(first) && isScalar(second) && first.value === second.value;
+}
+
+/**
+ * Sections are merged, but two entries with the same name, such as two hooks, are not: the second is more likely a copy that was not
+ * renamed. The exception is a list of UniFi devices, which `proxroll devices` prints below the name of an existing controller.
+ */
+function mayMergeMappings(path: readonly string[], values: readonly Node[], dotted: DottedMappings): boolean {
+  const [section, , key] = path;
+  if (path.length === 1 || (section === 'guests' && path.length === 2) || values.some((value) => dotted.has(value))) return true;
+  if (section !== 'machines') return false;
+  if (path.length === 3) return key === 'devices';
+  return path.length === 2 && values.some((value) => isMap(value) && value.items.length === 1 && value.has('devices'));
+}
+
+function expandShortForm(value: Node, section: string): Node {
+  const key = shortFormKeys.get(section);
+  return key !== undefined && isScalar(value) ? createMapping(key, value, value) : value;
+}
+
+function joinLists(first: Node, second: Node): YAMLSeq | undefined {
+  const [existing, added] = [listItems(first), listItems(second)];
+  if (existing === undefined || added === undefined) return undefined;
+  const known = new Set(existing.map((item) => (isScalar(item) ? item.value : item)));
+  const list = isSeq(first) ? first : Object.assign(new YAMLSeq(), { range: first.range ?? null });
+  list.items = [...existing, ...added.filter((item) => !isScalar(item) || !known.has(item.value))];
+  return list;
+}
+
+function listItems(value: Node): readonly unknown[] | undefined {
+  if (isSeq(value)) return value.items;
+  if (!isScalar(value)) return undefined;
+  return meansNone(value.value) ? [] : splitListEntries(String(value.value)).map((entry) => createScalar(entry, value));
+}
+
+/** Adds entries to a section that is written as a list, such as `- 110: dns1`. Returns `undefined` if the list has one of them already. */
+function appendEntriesToList(list: YAMLSeq, entries: YAMLMap): YAMLSeq | undefined {
+  const names = new Set(
+    list.items.flatMap((item) => (isMap(item) ? [item.items[0]?.key, item.get('name'), item.get('vmid')].map(String) : [])),
+  );
+  if (entries.items.some(({ key }) => !isScalar(key) || names.has(String(key)))) return undefined;
+  for (const { key, value } of entries.items) list.items.push(createMapping(String(key), value, key as Scalar));
+  return list;
+}
+
+/** @param origin The node whose position in the text the new mapping takes. */
+function createMapping(key: string, value: unknown, origin: Node): YAMLMap {
+  const map = Object.assign(new YAMLMap(), { range: origin.range ?? null });
+  map.items.push(new Pair(createScalar(key, origin), value));
+  return map;
+}
+
+function createScalar(value: unknown, origin: Node): Scalar {
+  return Object.assign(new Scalar(value), { range: origin.range ?? null });
+}

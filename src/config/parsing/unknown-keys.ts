@@ -1,0 +1,75 @@
+/** Finds the one key that was most likely meant by a key that the configuration schema does not know. */
+import { listAllowedConfigKeys, listConfigKeys } from '../schema-keys.ts';
+import { findClosestMatch, normalizeSpelling } from './did-you-mean.ts';
+import { adviceForGuessedKeys, keySynonyms } from './key-synonyms.ts';
+
+export interface UnknownKeyDescription {
+  readonly what: string;
+  /** The path of the intended key, if that key is in the same mapping as the unknown one. */
+  readonly suggestion?: readonly string[];
+}
+
+/** @param config The configuration as parsed so far. It is needed because the keys of an entry depend on its `kind`. */
+export function describeUnknownKey(path: readonly string[], config: unknown): UnknownKeyDescription {
+  const parent = path.slice(0, -1);
+  const key = path.at(-1) ?? '';
+  const siblings = listAllowedConfigKeys(parent, config);
+  const what = `unknown key ${path.join('.')}`;
+  // Known guesses take precedence over similar spellings, because `included_nodes` is not a typo of `excluded_nodes`.
+  const advice = parent.length === 0 ? findAdviceForGuess(key) : undefined;
+  if (advice !== undefined) return { what: `${what}: ${advice}` };
+  const sibling = findSynonym(key, siblings) ?? findClosestMatch(key, siblings);
+  if (sibling === undefined) return { what: `${what}: ${suggestOtherLocation(parent, key, siblings) ?? pointToManual(parent)}` };
+  const suggestion = [...parent, sibling];
+  return { what: `${what}: did you mean ${suggestion.join('.')}?`, suggestion };
+}
+
+function includesWord(words: string, key: string): boolean {
+  const spelling = normalizeSpelling(key);
+  return words.split(' ').some((word) => word !== '' && normalizeSpelling(word) === spelling);
+}
+
+function findAdviceForGuess(key: string): string | undefined {
+  return adviceForGuessedKeys.find(([guesses]) => includesWord(guesses, key))?.[1];
+}
+
+function findSynonym(key: string, candidates: readonly string[]): string | undefined {
+  return candidates.find((candidate) => includesWord(keySynonyms[candidate] ?? '', key));
+}
+
+function suggestOtherLocation(parent: readonly string[], key: string, siblings: readonly string[]): string | undefined {
+  if (parent.join('.') === 'guests' && /^\d+$/.test(key)) return `write \`by_vmid: { ${key}: … }\``;
+  // The top-level keys of the same name would also change how the nodes are patched.
+  if (parent.join('.') === 'guests' && includesWord('reboot upgrade snapshot snapshots checks update hold_paths', key))
+    return `this is set for each guest: \`patch: { 110: { name: dns1, ${key}: … } }\``;
+  if (key === 'password' && siblings.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
+  if (siblings.includes('smtp') && includesWord('host server port tls user password', key))
+    return `move it below ${[...parent, 'smtp'].join('.')}`;
+  // Top-level keys come first, so that a misplaced `reboot` is not taken for `deadlines.reboot`.
+  const paths = listConfigKeys()
+    .map(({ path }) => path)
+    .sort((a, b) => a.length - b.length);
+  const dotted = paths.find((path) => path.length > 1 && path.join('.') === key);
+  if (dotted !== undefined) return `write \`${dotted.join(': { ')}: …${' }'.repeat(dotted.length - 1)}\``;
+  const names = paths.map((path) => path.at(-1) ?? '');
+  const name = findClosestMatch(key, names) ?? (parent.length === 0 ? findSynonym(key, names) : undefined);
+  const other = paths.find((path) => path.at(-1) === name);
+  if (other === undefined) return undefined;
+  return other.length === 1
+    ? `${other.join('.')} is a top-level key: write it without indentation`
+    : `the correct key is ${other.join('.')}`;
+}
+
+const manualPages: ReadonlyMap<string | undefined, string> = new Map([
+  ['guests', 'guests'],
+  ['machines', 'machines'],
+  ['certificates', 'certificates'],
+  ['hooks', 'hooks'],
+  ['receivers', 'notifications'],
+  ['alertmanager', 'notifications'],
+]);
+
+function pointToManual([section]: readonly string[]): string {
+  const page = manualPages.get(section);
+  return `remove it, or look up the key ${page === undefined ? 'with: man proxroll-config' : `in docs/${page}.md`}`;
+}

@@ -1,0 +1,93 @@
+/** Tests what administrators write when they guess: unambiguous forms are accepted, and every other one gets specific advice. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseConfigText } from '../../src/config/load.ts';
+import { isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
+import { adviceForGuessedKeys } from '../../src/config/parsing/key-synonyms.ts';
+import { getValueAtPath } from '../../src/config/schema-keys.ts';
+import { configSchema } from '../../src/config/schema.ts';
+
+function listProblems(text: string): readonly string[] {
+  const loaded = parseConfigText(text, 'c');
+  return 'problems' in loaded ? loaded.problems.map(({ what }) => what) : [];
+}
+
+const accepted: readonly (readonly [text: string, key: string, value: unknown])[] = [
+  ['windows: weekends', 'windows', ['weekends 00:00-24:00']],
+  ['windows: [sat, first sunday]', 'windows', ['sat 00:00-24:00', 'first sunday 00:00-24:00']],
+  ['windows: weekdays 22:00-02:00', 'windows', ['weekdays 22:00-02:00']],
+  ['schedule: first sunday 04:00', 'schedule', ['first sunday 04:00']],
+  ['reboot: false', 'reboot', 'never'],
+  ['reboot: if-required', 'reboot', 'when-needed'],
+  ['upgrade: security-only', 'upgrade', 'security'],
+  ['clean_up: false', 'clean_up', 'none'],
+  ['guests: { patch: all }', 'guests.patch_all', true],
+  ['guests: { patch: { 110: { name: a, reboot: true } } }', 'guests.patch.110.reboot', 'when-needed'],
+  ['guests: { patch: { 110: { name: a, reboot: false } } }', 'guests.patch.110.reboot', 'never'],
+  ['receivers: false', 'receivers', {}],
+  ['receivers: { a: { kind: Telegram, chat_id: -1001234567890, token: /etc/token } }', 'receivers.a.chat_id', '-1001234567890'],
+  ['web_address: pve.example.org:8006', 'web_address', 'https://pve.example.org:8006'],
+  ['web_address: https://pve.example.org:8006/#v1:0', 'web_address', 'https://pve.example.org:8006'],
+  ['alertmanager: false', 'alertmanager', 'none'],
+  ['alertmanager: { server: http://a:9093, wait_for: none }', 'alertmanager.wait_for', []],
+  ['alertmanager: { server: http://a:9093, silences: false }', 'alertmanager.silences', []],
+  ['hooks: { a: { for: node, before: /bin/a } }', 'hooks.a.for', 'nodes'],
+];
+for (const [text, key, value] of accepted)
+  test(`accepts ${text}`, () => {
+    const loaded = parseConfigText(text, 'c');
+    assert.deepEqual('config' in loaded ? getValueAtPath(loaded.config, key.split('.')) : loaded.problems, value);
+  });
+
+const refused: readonly (readonly [text: string, ending: string])[] = [
+  ['reboot: true', 'write when-needed to reboot only if an update requires it, or always to reboot after every upgrade'],
+  ['schedule: weekends', 'add a time: weekends 04:00'],
+  ['schedule: 0 4 * * 0', 'cron syntax is not supported'],
+  ['schedule: false', 'systemctl disable --now proxroll.timer'],
+  ['windows: false', 'to prevent runs, use: proxroll hold'],
+  ['windows: sun 04:00', 'to set when a run starts, use schedule instead'],
+  ['guests: { patch: true }', 'write patch: all'],
+  ['guests: { patch: { 110: { name: a, update: yes } } }', 'remove it if there is no such command'],
+  ['web_address: pve.example.org', 'such as https://pve.example.org:8006, not "pve.example.org"'],
+  ['receivers: { a: { kind: slack } }', 'use kind: webhook with a template, as described in docs/notifications.md'],
+  ['hooks: { a: { before: /bin/a } }', 'hooks.a.for is missing: it must be one of run, nodes, guests, machines'],
+  ['notifications: {}', 'did you mean receivers?'],
+  ['cron: x', 'did you mean schedule?'],
+  ['hoosk: {}', 'did you mean hooks?'],
+  ['email: me@example.org', 'write `receivers: { me: { kind: mail, to: [me@example.org] } }`'],
+  ['autoremove: true', 'write `clean_up: autoremove`'],
+  ['order: [pve2, pve1]', 'proxroll run --node NAME'],
+  ['exclude_packages: [a]', 'apt-mark hold PACKAGE'],
+  ['pre_hook: /bin/a', 'write `hooks: { mine: { for: nodes, before: /usr/local/sbin/mine } }`'],
+  ['included_nodes: [pve1]', 'all nodes of the cluster are found automatically; to skip some, list them in excluded_nodes'],
+  ['patch_tag: a', 'the correct key is guests.patch_tags'],
+  ['limits: { reboot: never }', 'reboot is a top-level key: write it without indentation'],
+  ['guests: { reboot: never }', 'this is set for each guest: `patch: { 110: { name: dns1, reboot: … } }`'],
+  ['machines: { a: { kind: linux, host: a, order: 1 } }', 'did you mean machines.a.wave?'],
+  ['receivers: { a: { kind: mail, to: root, host: a } }', 'move it below receivers.a.smtp'],
+];
+for (const [text, ending] of refused)
+  test(`gives advice for ${text}`, () =>
+    assert.deepEqual(
+      listProblems(text).map((problem) => problem.slice(-ending.length)),
+      [ending],
+    ));
+
+test('suggests only settings that are valid, and only for keys that do not exist', () => {
+  const examples = adviceForGuessedKeys.flatMap(([, advice]) => /`(.+)`/.exec(advice)?.[1] ?? []);
+  assert.deepEqual(examples.flatMap(listProblems), []);
+  assert.deepEqual(
+    adviceForGuessedKeys.flatMap(([guesses]) => guesses.split(' ')).filter((key) => key in configSchema.shape),
+    [],
+  );
+});
+
+test('selects every guest with patch_all, except templates and guests with an excluded tag', () => {
+  const config = configSchema.parse({ guests: { patch_all: true, never_patch_tags: ['manual'] } });
+  const guest = { vmid: 101, name: 'a', tags: [] };
+  assert.deepEqual(
+    [guest, { ...guest, template: true }, { ...guest, tags: ['manual'] }].map((each) => isGuestConfiguredForPatching(config, each)),
+    [true, false, false],
+  );
+  assert.equal(isGuestConfiguredForPatching(configSchema.parse({}), guest), false);
+});

@@ -1,0 +1,97 @@
+/** Tests that the lines which proxroll prints can be appended to an existing configuration file, and that real conflicts are reported. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { formatConfigProblem, parseConfigText } from '../../../src/config/load.ts';
+import { formatConfigKeyWithLocation } from '../../../src/config/source.ts';
+import { omitConfigSource } from '../without-source.ts';
+
+function load(text: string): unknown {
+  const loaded = parseConfigText(text, 'c');
+  return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
+}
+
+const controller = 'kind: unifi, host: 192.0.2.1, key: { file: /k }';
+const merged: readonly (readonly [existing: string, appended: string, meaning: string])[] = [
+  ['guests:\n  default: shutdown', 'guests:\n  patch:\n    110: a', 'guests: { default: shutdown, patch: { 110: a } }'],
+  ['guests.default: shutdown', 'guests:\n  patch:\n    110: a', 'guests: { default: shutdown, patch: { 110: a } }'],
+  ['guests: shutdown', 'guests.by_vmid.101: leave', 'guests: { default: shutdown, by_vmid: { 101: leave } }'],
+  ['guests:\n  # patch: {}', 'guests:\n  patch:\n    110: a', 'guests: { patch: { 110: a } }'],
+  ['guests: { patch: { 110: a } }', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 110: a, 111: b } }'],
+  ['guests: { patch: { 110: a } }', 'guests:\n  patch:\n    110: a', 'guests: { patch: { 110: a } }'],
+  ['guests: { patch: { 110: a } }', 'guests.patch: { 111: b }', 'guests: { patch: { 110: a, 111: b } }'],
+  ['guests: { patch: { 110: a } }', 'guests:\n  patch:', 'guests: { patch: { 110: a } }'],
+  ['guests:\n  patch:\n    - 110: a', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 110: a, 111: b } }'],
+  ['guests: { patch: none }', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 111: b } }'],
+  ['guests: { patch: all }', 'guests:\n  patch:\n    111: b', 'guests: { patch_all: true, patch: { 111: b } }'],
+  ['guests: { patch_tags: [a] }', 'guests.patch_tags: [b]', 'guests: { patch_tags: [a, b] }'],
+  ['excluded_nodes: [pve1]', 'excluded_nodes: [pve1, pve2]', 'excluded_nodes: [pve1, pve2]'],
+  ['excluded_nodes: pve1, pve2', 'excluded_nodes: [pve3]', 'excluded_nodes: [pve1, pve2, pve3]'],
+  ['excluded_nodes: none', 'excluded_nodes: [pve3]', 'excluded_nodes: [pve3]'],
+  ['limits: { failed_nodes: 1 }', 'limits.memory_reserve_percent: 0', 'limits: { failed_nodes: 1, memory_reserve_percent: 0 }'],
+  ['reboot_by_node: { pve1: soft }', 'reboot_by_node: { pve2: normal }', 'reboot_by_node: { pve1: soft, pve2: normal }'],
+  ['drain: always', 'drain: always', 'drain: always'],
+  ['alertmanager: http://a:9093', 'alertmanager.wait_for: [A]', 'alertmanager: { server: http://a:9093, wait_for: [A] }'],
+  ['machines: { a: { kind: linux } }', 'machines.a.host: 192.0.2.5', 'machines: { a: { kind: linux, host: 192.0.2.5 } }'],
+  [
+    `machines: { net: { ${controller}, devices: { '74:ac:b9:00:00:01': a } } }`,
+    "machines:\n  net:\n    devices:\n      '74:ac:b9:00:00:02': b",
+    `machines: { net: { ${controller}, devices: { '74:ac:b9:00:00:01': a, '74:ac:b9:00:00:02': b } } }`,
+  ],
+];
+for (const [existing, appended, meaning] of merged)
+  test(`merges ${JSON.stringify(appended)} into ${JSON.stringify(existing)}`, () => {
+    assert.ok(!Array.isArray(load(meaning)));
+    assert.deepEqual(load(`${existing}\n${appended}\n`), load(meaning));
+  });
+
+const conflicts: readonly (readonly [text: string, problem: string])[] = [
+  ['guests:\n  default: leave\nguests:\n  default: shutdown', 'c:4:3: default is defined twice (lines 2 and 4): remove one of them'],
+  ['guests: leave\nguests.default: shutdown', 'c:2:1: default is defined twice (lines 1 and 2): remove one of them'],
+  ['guests.patch.110: a\nguests:\n  patch:\n    ct 110: b', 'c:4:5: ct 110 is defined twice (lines 1 and 4): remove one of them'],
+  ['windows: [sat 1-2]\nwindows: [sun 1-2]', 'c:2:1: windows is defined twice (lines 1 and 2): remove one of them'],
+  ['guests.patch:\n  - 110: a\nguests.patch:\n  110: b', 'c:3:1: patch is defined twice (lines 1 and 3): remove one of them'],
+  [
+    'hooks:\n  a: { for: run, before: /a }\nhooks:\n  a: { for: run, after: /b }',
+    'c:4:3: a is defined twice (lines 2 and 4): merge them, or rename one of them',
+  ],
+];
+for (const [text, problem] of conflicts)
+  test(`reports both lines of the conflict in ${JSON.stringify(text)}`, () => assert.deepEqual(load(`${text}\n`), [problem]));
+
+test('reports the line of a merged key and of a merged list entry', () => {
+  const loaded = parseConfigText('guests: leave\nexcluded_nodes: [a]\nguests:\n  by_vmid:\n    101: block\nexcluded_nodes: [b]\n', 'c');
+  assert.ok('config' in loaded);
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'by_vmid', '101']), 'guests.by_vmid.101 (c:5)');
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['excluded_nodes', '1']), 'excluded_nodes.1 (c:6)');
+});
+
+test('accepts all examples of the first-run guide in one file', () => {
+  const page = readFileSync(new URL('../../../docs/first-run.md', import.meta.url), 'utf8');
+  const examples = [...page.matchAll(/^```yaml\n([^]*?)^```/gm)].map(([, text]) => text);
+  assert.ok(examples.length > 1);
+  assert.ok('config' in parseConfigText(`guests:\n  patch:\n    110: dns1\nexcluded_nodes: [spare]\n${examples.join('')}`, 'c'));
+});
+
+test('reads independent blocks the same in any order', () => {
+  const blocks = [
+    'guests: shutdown\n',
+    'guests:\n  patch:\n    110: a\n',
+    'guests.patch.111: b\n',
+    'guests.patch: all\n',
+    'guests:\n',
+    'guests: { by_vmid: { 101: leave } }\n',
+    'guests.by_vmid.102: block\n',
+    'limits:\n  failed_nodes: 1\n',
+    'limits.moves_at_once: 4\n',
+  ];
+  const expected = load(
+    'guests: { default: shutdown, patch_all: true, patch: { 110: a, 111: b }, by_vmid: { 101: leave, 102: block } }\nlimits: { failed_nodes: 1, moves_at_once: 4 }',
+  );
+  const orders = fc.shuffledSubarray(blocks, { minLength: blocks.length });
+  fc.assert(
+    fc.property(orders, (order) => assert.deepEqual(load(order.join('')), expected)),
+    { seed: 1, numRuns: 50 },
+  );
+});
