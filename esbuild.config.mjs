@@ -57,7 +57,7 @@ import { fileURLToPath as __fileURLToPath } from 'node:url';
 const require = __createRequire(import.meta.url), __filename = __fileURLToPath(import.meta.url), __dirname = __filename.replace(/\\/[^/]*$/, '');`;
 
 // Most of a start is Node reading the program; what merely asks for the version need not wait for that.
-const front = `#!/usr/bin/node
+const front = `#!/usr/bin/env node
 if (process.argv.length === 3 && process.argv[2] === '--version') process.stdout.write('${version}\\n');
 else {
   const isPage = process.argv[2] === 'page' && process.argv[3] === 'serve';
