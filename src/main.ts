@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import { fileURLToPath } from 'node:url';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
 import { identifyInvokingUser, wasStartedByTimer } from './adapters/process/caller.ts';
 import { readFirstLine } from './adapters/network/line-socket.ts';
@@ -20,6 +21,7 @@ import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { createRedactor } from './model/text/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
+import type { ServiceInstaller } from './ports/service-installer.ts';
 import type { RunTimer } from './ports/timer.ts';
 import { verifyLogin } from './web/auth/login.ts';
 
@@ -81,6 +83,7 @@ const environment: CliEnvironment = {
     });
   },
   ...(existsSync('/run/systemd/system') ? { openTimer } : {}),
+  ...(process.getuid?.() === 0 ? { openServiceInstaller } : {}),
   openLocalShell: async () => (await import('./adapters/shell/local-shell.ts')).createLocalShell({ clock }),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactSecrets(text)),
@@ -159,6 +162,15 @@ async function openTimer(): Promise<RunTimer> {
       return timer.apply(calendars);
     },
   };
+}
+
+async function openServiceInstaller(): Promise<ServiceInstaller> {
+  const [{ createServiceInstaller }, { createLocalShell }] = await Promise.all([
+    import('./adapters/systemd/service-installer.ts'),
+    import('./adapters/shell/local-shell.ts'),
+  ]);
+  const packageFolder = fileURLToPath(new URL('..', import.meta.url));
+  return createServiceInstaller({ shell: createLocalShell({ clock }), packageFolder, nodeJsPath: process.execPath, root: '/' });
 }
 
 function assertRoot(): void {

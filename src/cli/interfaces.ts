@@ -17,6 +17,7 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineTrustStore } from '../ports/machine-keys.ts';
+import type { ServiceInstaller } from '../ports/service-installer.ts';
 import type { RunTimer } from '../ports/timer.ts';
 import type { UpcomingRun } from '../notifications/upcoming-run-message.ts';
 import type { RunView } from './live-view.ts';
@@ -78,6 +79,8 @@ export interface CliEnvironment {
   connect(globals: GlobalCliOptions, config: Config, scope: CliRequiredAccess): Promise<CliActions>;
   /** Gives access to `proxroll.timer`. It is missing if this machine does not run systemd. */
   readonly openTimer?: () => Promise<RunTimer>;
+  /** Gives access to the installation of the systemd units. It is missing if the user is not root. */
+  readonly openServiceInstaller?: () => Promise<ServiceInstaller>;
   /** Runs commands on this machine as the invoking user. This also works on a machine that is not a Proxmox VE node. */
   openLocalShell(): Promise<Shell>;
   /** Reads a text file, and rejects with a Node.js system error if that fails. */

@@ -25,6 +25,7 @@ import { addRehearseCommand } from './commands/rehearse.ts';
 import { addReportCommand } from './commands/report.ts';
 import { addResumeCommand } from './commands/resume.ts';
 import { addRunCommand } from './commands/run.ts';
+import { addServiceCommand } from './commands/service.ts';
 import { CliSession } from './session.ts';
 import { addStatusCommand } from './commands/status.ts';
 import { addUpdatesCommand } from './commands/updates.ts';
@@ -101,6 +102,7 @@ export function buildCliProgram(session: CliSession): Command {
     addConfigCommand,
     addNotifyCommand,
     addMetricsCommand,
+    addServiceCommand,
     addRehearseCommand,
     addDemoCommand,
   ])
@@ -123,7 +125,7 @@ const commandGroups: readonly (readonly [title: string, commands: readonly strin
   ['After a run', ['report', 'history', 'bundle']],
   ['Skip a node', ['hold', 'unhold']],
   ['Patch guests and other machines', ['guests', 'devices', 'key', 'trust']],
-  ['Settings and monitoring', ['config', 'notify', 'page', 'metrics']],
+  ['Settings and monitoring', ['config', 'notify', 'page', 'metrics', 'service']],
   ['Try it without risk', ['demo', 'rehearse']],
 ];
 

@@ -69,6 +69,8 @@ const helps: readonly [argv: string, text: string][] = [
       notify            test the notifications, or send the plan of the next run
       page              watch and control runs in a browser
       metrics           inspect the nodes and print metrics for Prometheus
+      service           install or remove the systemd units, if proxroll was
+                        installed with npm
 
     Try it without risk:
       demo              watch a run on a simulated five-node cluster

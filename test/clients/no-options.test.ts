@@ -35,6 +35,7 @@ import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
 import { calendarStartsQuery } from '../../src/clients/linux/timer-schedule.ts';
+import { controlUnits } from '../../src/clients/linux/service-setup.ts';
 import * as systemd from '../../src/clients/linux/systemd.ts';
 import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
 import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
@@ -63,6 +64,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
   packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
   calendarStartsQuery: [calendarStartsQuery],
+  controlUnits: [(word) => controlUnits(at, 'stop', [word])],
   withAptStatusOutput: [],
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
