@@ -101,7 +101,7 @@ test('patches a single node without rebooting when its guests have to stay up', 
 test('check gives one reason on two nodes, with the setting that allows a run', async () => {
   const check = async (config: string) =>
     (await (await SimulatedProgram.make({ world: twoNodeWorld, ownNode: 'pve1', config })).calls(['check'])).out;
-  assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n {21}accept_quorum_loss: true\n {11}also: pve2\n/);
+  assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n\naccept_quorum_loss: true\n\n {11}also: pve2\n/);
   assert.match(await check(`${config}\naccept_quorum_loss: true`), /^Ready: 2 nodes, /);
 });
 
