@@ -135,6 +135,8 @@ export interface NodeSpec {
   /** The contents of additional files outside `/etc/pve`, by path. */
   readonly files?: Readonly<Record<string, string>>;
   readonly proxlb?: boolean;
+  /** The state of ProxPatch's service, if it is installed. `enabled` means stopped but enabled. The simulated service never patches. */
+  readonly proxpatch?: 'active' | 'enabled' | 'off';
   /** Whether the clock is synchronised, and its offset from the real time. */
   readonly clock?: { readonly synchronised?: boolean; readonly offsetMs?: number };
   /** The only port on which sshd listens. If omitted, the node answers on whichever port is configured. */

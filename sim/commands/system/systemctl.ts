@@ -98,6 +98,7 @@ function getActiveState(world: SimCluster, node: SimNode, name: string): string 
   if (name === 'apt-daily-upgrade.timer') return 'active';
   const short = name.replace(/\.service$/, '');
   if (short === 'proxlb') return node.proxlb;
+  if (short === 'proxpatch' && node.spec.proxpatch !== undefined) return node.spec.proxpatch === 'active' ? 'active' : 'inactive';
   if (short === 'corosync' && !world.clustered) return 'inactive';
   if (short === 'pve-guests' && node.guestsIssuedAtMs > world.timers.now()) return node.sickUnits.get(short) ?? 'activating';
   return node.sickUnits.get(short) ?? (pveUnits.includes(short) ? 'active' : undefined);
@@ -141,6 +142,7 @@ function showUnit(process: SimProcess, args: readonly string[], [name = '']: rea
   const requested = args.filter((arg) => arg.startsWith('--property=')).flatMap((arg) => arg.slice('--property='.length).split(','));
   if (name === '') return showManager(process, requested);
   if (requested.includes('Conflicts')) return showConflicts(process, args);
+  if (requested.includes('UnitFileState')) return showUnitFileStates(process, args);
   const values = getUnitProperties(process.world, process.node, name);
   for (const property of properties) {
     if (requested.length > 0 && !requested.includes(property)) continue;
@@ -154,6 +156,22 @@ function showConflicts(process: SimProcess, args: readonly string[]): number {
   const units = args.filter((arg) => arg.endsWith('.service'));
   const isActive = (unit: string) => unit === 'zfs-mount.service' && process.node.zfs !== 'absent';
   process.out(units.map((unit) => `Id=${unit}\nConflicts=\nActiveState=${isActive(unit) ? 'active' : 'inactive'}`).join('\n\n'));
+  return 0;
+}
+
+/** Prints the state of the third-party services ProxLB and ProxPatch. systemd omits `ExecStart` for a unit that does not exist. */
+function showUnitFileStates(process: SimProcess, args: readonly string[]): number {
+  const { node, world } = process;
+  const blocks = args
+    .filter((arg) => arg.endsWith('.service'))
+    .map((unit) => {
+      const state = getActiveState(world, node, unit);
+      if (state === undefined) return 'LoadState=not-found\nActiveState=inactive\nUnitFileState=';
+      const program = `/usr/bin/${unit.replace('.service', '')}`;
+      const fileState = unit === 'proxpatch.service' && node.spec.proxpatch === 'off' ? 'disabled' : 'enabled';
+      return `ExecStart={ path=${program} ; argv[]=${program} ; ignore_errors=no }\nLoadState=loaded\nActiveState=${state}\nUnitFileState=${fileState}`;
+    });
+  process.out(blocks.join('\n\n'));
   return 0;
 }
 

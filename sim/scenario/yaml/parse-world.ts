@@ -106,6 +106,7 @@ const nodeSchema = z.strictObject({
   hold: z.string().optional(),
   files: z.record(z.string(), z.string()).optional(),
   proxlb: z.boolean().optional(),
+  proxpatch: z.enum(['active', 'enabled', 'off']).optional(),
   clock: z.strictObject({ synchronised: z.boolean().optional(), 'offset-ms': z.number().optional() }).transform(toSpecFields).optional(),
   'ssh-port': z.number().int().min(1).max(65_535).optional(),
   login: z.enum(['works', 'host-key', 'refused']).optional(),

@@ -4,6 +4,7 @@
  */
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
+import type { ProxpatchFacts } from './proxpatch.ts';
 import type { RedundantStorageFacts } from './storage-redundancy.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { QueryResult } from '../query-result.ts';
@@ -112,6 +113,8 @@ export interface HostFacts {
   readonly hold: QueryResult<HoldFileContents | 'none'>;
   /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;
+  /** The state of ProxPatch, another patching tool. It is missing if the node has neither its service nor its configuration. */
+  readonly proxpatch?: QueryResult<ProxpatchFacts>;
   /** False if the node cannot run any Ceph daemon, because all of them need the package `ceph-base`. It is undefined if that is unknown. */
   readonly hasCephServerPackages?: boolean;
   /** The installed versions of the packages that matter for compatibility between nodes, such as `pve-qemu-kvm`, keyed by package name. */
