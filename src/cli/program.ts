@@ -28,6 +28,7 @@ import { addRunCommand } from './commands/run.ts';
 import { addServiceCommand } from './commands/service.ts';
 import { CliSession } from './session.ts';
 import { addStatusCommand } from './commands/status.ts';
+import { formatUnknownCommand } from './unknown-command.ts';
 import { addUpdatesCommand } from './commands/updates.ts';
 import { addExplainSkipsCliCommand } from './commands/why-not.ts';
 
@@ -59,7 +60,7 @@ export function buildCliProgram(session: CliSession): Command {
     .description('Patch a Proxmox VE cluster node by node while its guests keep running.')
     .option('-c, --config <file>', 'use this configuration file instead of /etc/proxroll/config.yaml')
     .option('-d, --debug', 'log every command, its duration and its exit code')
-    .version(version, '--version', 'print the version')
+    .version(version, '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
     .helpCommand('help [command]', 'show help for a command')
     .configureOutput({
@@ -108,6 +109,10 @@ export function buildCliProgram(session: CliSession): Command {
   ])
     add(program, session);
   addHelpHints(program, 'proxroll');
+  program.on('command:*', ([word = '']: readonly string[]) => {
+    const names = program.commands.map((command) => command.name());
+    program.error(formatUnknownCommand(word, names));
+  });
   return program;
 }
 

@@ -18,7 +18,7 @@ const helps: readonly [argv: string, text: string][] = [
       -c, --config <file>  use this configuration file instead of
                            /etc/proxroll/config.yaml
       -d, --debug          log every command, its duration and its exit code
-      --version            print the version
+      -V, --version        print the version
       -h, --help           show this help
 
     See what is pending:
@@ -194,12 +194,17 @@ for (const command of [
   });
 
 test('prints the version on one line', async () => {
-  assert.deepEqual(await runFakeCli(['--version']), { exit: 0, out: '1.2.3\n', err: '', asked: [] });
+  for (const flag of ['--version', '-V']) assert.deepEqual(await runFakeCli([flag]), { exit: 0, out: '1.2.3\n', err: '', asked: [] });
 });
 
 const wrong: readonly [argv: string, message: RegExp][] = [
   ['', /^Usage: proxroll/],
   ['chek', /^proxroll: unknown command 'chek'\n\(Did you mean check\?\)\n {4}next: proxroll --help\n$/],
+  ['update', /^proxroll: unknown command 'update'\n\(Did you mean updates\? To install them: proxroll run\)\n/],
+  ['logs -f', /^proxroll: unknown command 'logs'\n\(Did you mean report\? For the service log: journalctl -u proxroll\)\n/],
+  ['upgrade', /\(Did you mean run\?\)/],
+  ['stauts', /\(Did you mean status\?\)/],
+  ['frobnicate', /^proxroll: unknown command 'frobnicate'\n {4}next: proxroll --help\n$/],
   ['check --foo', /^proxroll: unknown option '--foo'\n {4}next: proxroll check --help\n$/],
   ['config chek', /unknown command 'chek'\n\(Did you mean check\?\)\n {4}next: proxroll config --help\n$/],
   ['check extra', /too many arguments/],
