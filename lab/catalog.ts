@@ -79,9 +79,15 @@ export const proofCatalog = {
     cost: { minutes: 5, cores: 1.5, memoryGib: 2 },
   },
   run: {
-    usage: 'DEB [--ssh-user USER] [--figures FILE]',
-    summary: 'a complete run over the nodes that also upgrades proxroll itself',
-    variants: [...bothSuites, ['trixie', '--ssh-user', 'proxroll'], ['bookworm', '--ssh-user', 'proxroll'], ['trixie', '--nodes', '1']],
+    usage: 'DEB [--ssh-user USER] [--install git] [--figures FILE]',
+    summary: 'a complete run over the nodes that also upgrades proxroll itself, or that uses an npm installation',
+    variants: [
+      ...bothSuites,
+      ['trixie', '--ssh-user', 'proxroll'],
+      ['bookworm', '--ssh-user', 'proxroll'],
+      ['trixie', '--nodes', '1'],
+      ['bookworm', '--install', 'git'],
+    ],
   },
   apt: {
     usage: 'DEB [--only NAME,...] [--record]',

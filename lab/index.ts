@@ -7,6 +7,7 @@ import { proofCatalog, drawChangeRuns, isProofName, listReleaseRuns, type ProofR
 import { cephProofParts } from './ceph/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
+import { gitInstallPackages, prepareNpmCache } from './packages/git-source.ts';
 import { buildPreviousReleasePackage } from './previous-release.ts';
 import { prepareBaseFileSystem } from './rootfs.ts';
 import { readMachineCapacity, runProofsWithinCapacity } from './cli/scheduler.ts';
@@ -42,6 +43,7 @@ async function main(): Promise<number> {
       suite: { type: 'string', default: 'trixie' },
       nodes: { type: 'string', default: '3' },
       'ssh-user': { type: 'string' },
+      install: { type: 'string', default: 'deb' },
       figures: { type: 'string' },
       previous: { type: 'string' },
       record: { type: 'boolean', default: false },
@@ -54,6 +56,7 @@ async function main(): Promise<number> {
   const nodes = Number(values.nodes);
   const [command, argument, ...words] = positionals;
   if (command === undefined || !isDebianSuite(values.suite) || !(nodes >= 1 && nodes <= 5)) return printUsageError();
+  if (values.install !== 'deb' && (values.install !== 'git' || command !== 'run')) return printUsageError();
   if (command === 'clean') return removeAbandonedLabs();
   if (command === 'shell') return openHostShell(argument ?? 'pve1', words);
   const user = values['ssh-user'];
@@ -66,6 +69,7 @@ async function main(): Promise<number> {
     only: values.only.split(',').filter((name) => name !== ''),
     seed: Number(values.seed ?? randomInt(1, 1_000_000)),
     ...(values['at-once'] === undefined ? {} : { atOnce: Number(values['at-once']) }),
+    installsFromGit: values.install === 'git',
     record: values.record,
     ceph: values.ceph,
     ...(values.previous === undefined ? {} : { previous: resolve(values.previous) }),
@@ -103,10 +107,13 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
 }
 
 /** Downloads what this proof needs in addition to the base file system. */
-async function downloadProofDependencies({ command, suite, previous, ceph }: LabRequest, tools: LabTools): Promise<void> {
+async function downloadProofDependencies({ command, suite, previous, ceph, installsFromGit }: LabRequest, tools: LabTools): Promise<void> {
   switch (ceph === true ? 'ceph' : command) {
     case 'ceph':
       await prepareBaseFileSystem('trixie', tools, (await import('./ceph/packages.ts')).cephPackages);
+      break;
+    case 'run':
+      if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);
       break;
     case 'machines':
       await prepareBaseFileSystem(suite, tools, (await import('./machines/standalone-hosts.ts')).fileServerPackages);
@@ -150,7 +157,8 @@ async function runProofs(wanted: readonly ProofRun[], request: LabRequest, tools
   const runProof = async ({ proof, suite, options: variant }: ProofRun) => {
     const options = ['--suite', suite, ...variant];
     const startedMs = Date.now();
-    const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite }, tools)
+    const installsFromGit = variant.join(' ').includes('--install git');
+    const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite, installsFromGit }, tools)
       .then(() => runInNewLab([proof, request.deb, ...options, ...shared], stop, 'shown when it is over'))
       .catch(reportLabFailure);
     const [took, worked] = [Date.now() - startedMs, workedMs].map((ms) => Math.round(ms / 1_000));

@@ -10,6 +10,8 @@ export interface LabRequest {
   /** The absolute path of an earlier release's package, which then does not have to be built. */
   readonly previous?: string;
   readonly sshUser?: string;
+  /** Whether `run` installs proxroll from git with npm instead of from the package. */
+  readonly installsFromGit?: boolean;
   /** The absolute path of the file that receives the run's measurements. */
   readonly figures?: string;
   /** The names of the proofs or apt situations to run. An empty list runs all of them. */

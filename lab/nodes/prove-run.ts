@@ -1,6 +1,6 @@
 /**
- * The `run` proof installs proxroll with apt on the first node, starts it with systemctl, and follows the run to its end,
- * across the reboot of that node. The verdicts are based on the hosts' own logs.
+ * The `run` proof installs proxroll on the first node, with apt or from git, starts it with systemctl, and follows the run to
+ * its end, across the reboot of that node. The verdicts are based on the hosts' own logs.
  */
 import { writeFile } from 'node:fs/promises';
 import { verifySecondRunIsIdle, verifyTemporaryChangesReverted, verifyRootLoginRefused } from '../verification/after-run.ts';
@@ -26,6 +26,8 @@ import {
   verifyProxrollUpgradedItself,
 } from '../packages/proxroll-repository.ts';
 import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
+import { gitInstallPackages } from '../packages/git-source.ts';
+import { installFromGit, verifyGitInstallation } from './git-installation.ts';
 import { verifyRehearsedOrder, verifyRehearsals } from './prove-rehearsal.ts';
 import { runServiceToEnd } from '../operator/service.ts';
 import { verifyRunEvidence, createVerdict } from '../verification/verdict.ts';
@@ -41,6 +43,7 @@ export interface NodeProofOptions extends InstallOptions {
   readonly nodes: number;
   /** The file to which the measurements are written as one line of JSON. */
   readonly figures?: string;
+  readonly installsFromGit?: boolean;
 }
 
 export interface RunMeasurements {
@@ -60,24 +63,28 @@ export interface RunMeasurements {
  * @throws Error if the run could not be performed at all.
  */
 export async function proveRun(labRun: LabRun, plan: NodeProofOptions): Promise<readonly Verdict[]> {
-  const title = `${plan.suite}, ${plan.nodes === 1 ? 'a lone node' : `${plan.nodes} nodes`}${plan.sshUser === undefined ? '' : `, ssh as ${plan.sshUser}`}`;
+  const isFromGit = plan.installsFromGit === true;
+  const title = `${plan.suite}, ${plan.nodes === 1 ? 'a lone node' : `${plan.nodes} nodes`}${plan.sshUser === undefined ? '' : `, ssh as ${plan.sshUser}`}${isFromGit ? ', installed from git' : ''}`;
   printHeading(title);
-  const cluster = await LabCluster.make({ suite: plan.suite, nodes: plan.nodes, firmwareMs: 2_000 }, labRun);
+  const extraPackages = isFromGit ? gitInstallPackages : [];
+  const cluster = await LabCluster.make({ suite: plan.suite, nodes: plan.nodes, firmwareMs: 2_000, extraPackages }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(plan.nodes));
   const beganMs = Date.now();
   const before = await readPackageVersionsByNode(cluster);
-  await installProxroll(cluster, plan, installFromRepository);
+  const installVerdicts: Verdict[] = [];
+  const installWithNpm = async () => void installVerdicts.push(...(await installFromGit(cluster, plan.deb)));
+  await installProxroll(cluster, plan, isFromGit ? installWithNpm : installFromRepository);
   if (plan.sshUser === undefined) await runAsOperatorOrThrow(cluster, 'systemctl enable proxroll');
-  const later = await buildNewerProxrollPackage(cluster, plan.deb);
-  await publishProxrollPackage(cluster, later.deb);
+  const later = isFromGit ? undefined : await buildNewerProxrollPackage(cluster, plan.deb);
+  if (later !== undefined) await publishProxrollPackage(cluster, later.deb);
   await publishUpgrade(cluster);
   await runAsOperator(cluster, 'proxroll check');
   const planMs = Date.now();
   await runAsOperator(cluster, 'proxroll plan');
   const pvesh = countProgramCalls(cluster, 'pvesh', planMs);
-  // The rehearsals take as long as the run and do not depend on the ssh user, so some variants skip them.
-  const rehearsal = plan.nodes === 1 || plan.sshUser !== undefined ? undefined : await verifyRehearsals(cluster, world);
+  // The rehearsals take as long as the run and do not depend on the ssh user or the installation, so some variants skip them.
+  const rehearsal = plan.nodes === 1 || plan.sshUser !== undefined || isFromGit ? undefined : await verifyRehearsals(cluster, world);
 
   const startedMs = Date.now();
   const ended = await runServiceToEnd(cluster);
@@ -85,10 +92,11 @@ export async function proveRun(labRun: LabRun, plan: NodeProofOptions): Promise<
   const pveshPerRun = countProgramCalls(cluster, 'pvesh', startedMs);
   const evidence = await gatherEvidence(cluster, world, beganMs);
   const verdicts = [
+    ...installVerdicts,
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     ...verifyRunEvidence(evidence),
     ...(rehearsal === undefined ? [] : [...rehearsal.verdicts, verifyRehearsedOrder(rehearsal.order, evidence)]),
-    ...(await verifyProxrollUpgradedItself(cluster, later, plan.sshUser === undefined)),
+    ...(later === undefined ? [] : await verifyProxrollUpgradedItself(cluster, later, plan.sshUser === undefined)),
     ...(await verifyTemporaryChangesReverted(cluster)),
     ...(plan.sshUser === undefined ? [] : [await verifyRootLoginRefused(cluster)]),
   ];
@@ -105,6 +113,7 @@ export async function proveRun(labRun: LabRun, plan: NodeProofOptions): Promise<
 
   await runAsOperator(cluster, 'proxroll check');
   await runAsOperator(cluster, 'proxroll plan');
+  if (isFromGit) verdicts.push(...(await verifyGitInstallation(cluster, plan.deb)));
   printHeading(`proof: ${title}`);
   printSection('package versions', formatVersionChanges(before, evidence.after));
   printSection('boots', formatBootTable(evidence));
