@@ -80,6 +80,14 @@ export async function acquireClusterLock(
   );
 }
 
+/**
+ * Releases the lock if it still names this run, whose process died after journaling the run's end. The lock itself would expire, but the
+ * file that names its holder would not, and every later check would report that the run is still in progress.
+ */
+export function releaseLeftoverClusterLock({ ports }: Runtime, { node, run }: Pick<ClusterLockHolder, 'node' | 'run'>): Promise<void> {
+  return createLockHandle({ shell: ports.shell, host: { name: node, own: true } }, run).release();
+}
+
 function describeMissingQuorum({ quorate, totalVotes, expectedVotes, threshold, flags }: QuorumStatus): string | undefined {
   if (quorate) return undefined;
   const needed =

@@ -101,7 +101,6 @@ export async function executeRun(
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
     await journal.record({ type: 'run.finished', ...(await concludeRun(context)) });
-    await removeResumeMarker(runtime.ports.store);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
     if (error instanceof RunStartRefusedError) return await closeRefusedRun(error, context, options);

@@ -10,7 +10,6 @@ import { clearControlRequest, ProcessStoppedError, sendControlRequest, readPause
 import { isTransientError } from '../steps/transient-errors.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
-import { removeResumeMarker } from '../journal/stored-runs.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
@@ -35,7 +34,6 @@ export async function revertAndAbandonRun(context: RunContext, refused?: string)
     ...omitUndefined({ by, refused }),
   });
   await clearControlRequest(store);
-  await removeResumeMarker(store);
 }
 
 /** Removes this run's finished transient systemd units, which would interfere with the next run. Units that are still running are kept. */

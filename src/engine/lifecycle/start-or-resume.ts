@@ -16,7 +16,13 @@ import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
 import { clearLastStartAttempt, saveLastStartAttempt } from './last-start.ts';
-import { formatLockHolder, acquireClusterLock, type ClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
+import {
+  formatLockHolder,
+  acquireClusterLock,
+  releaseLeftoverClusterLock,
+  type ClusterLock,
+  type ClusterLockAttemptResult,
+} from './cluster-lock.ts';
 import { deleteUsedApproval } from '../planning/plan-run.ts';
 import {
   removeStaleResumeMarker,
@@ -72,7 +78,10 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
   if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resumeRun(runtime, options, unfinished, true);
   const ended = await removeStaleResumeMarker(store);
-  if (ended !== undefined) return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
+  if (ended !== undefined) {
+    await releaseLeftoverClusterLock(runtime, ended);
+    return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
+  }
   const admitted = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
   return unfinished === undefined
     ? beginRun(admitted, options)
@@ -115,7 +124,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
   const lockResult = await acquireLockForNewRun(runtime, options.stop, initialState, run);
   if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
   if (lockResult.kind !== 'taken') return lockResult;
-  return runThenReleaseLock(lockResult.lock, async () => {
+  return runThenReleaseLock(store, lockResult.lock, async () => {
     const began = {
       type: 'run.began' as const,
       run,
@@ -170,7 +179,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
   }
   const { first, taken } = ready;
   if (taken.kind === 'busy') return taken;
-  return runThenReleaseLock(taken.lock, async () => {
+  return runThenReleaseLock(store, taken.lock, async () => {
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttempt(store);
     if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
@@ -213,9 +222,12 @@ function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
  * - If the local node is rebooting, the lock is kept so that no other run starts before the node is back.
  * - If `work` throws, the lock is left to expire, because the last command (such as a reboot) may still take effect.
  */
-async function runThenReleaseLock(lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
+async function runThenReleaseLock(store: StateStore, lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
   const outcome = await work();
-  if (outcome.kind !== 'leaving') await lock.release();
+  if (outcome.kind === 'leaving') return outcome;
+  await lock.release();
+  // The marker of an ended run is removed last. If this process dies before the release, the marker makes the next one release the lock.
+  if (outcome.kind !== 'paused') await removeResumeMarker(store);
   return outcome;
 }
 

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
 import { discoverCluster } from '../../../src/stages/pve/discovery/discover.ts';
 import { keepClusterLockAlive, acquireClusterLock } from '../../../src/engine/lifecycle/cluster-lock.ts';
+import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { startOrResumeRun } from '../../../src/engine/lifecycle/start-or-resume.ts';
 import type { Runtime } from '../../../src/engine/runtime.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { createSimShell } from '../../../sim/runtime/shell.ts';
@@ -27,7 +29,7 @@ function cluster() {
     const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '', onLongWait: () => Promise.resolve() };
     return acquireClusterLock(runtime, await discoverCluster(runtime), run, wait);
   };
-  return { clock, world, take };
+  return { clock, world, take, runtimeOf };
 }
 
 /** Simulates a holder that crashed and whose name was then removed by hand. */
@@ -73,3 +75,42 @@ test('takes over its own lock after a reboot with a clock that is a day behind',
     })(),
   );
 });
+
+for (const ending of ['finished', 'abandoned'] as const)
+  test(`releases the lock of a run that was ${ending} just before its process died`, async () => {
+    const { clock, world, runtimeOf } = cluster();
+    const runtime = runtimeOf('pve1');
+    const { shell, store } = runtime.ports;
+    const events: string[] = [];
+    const dyingShell: typeof shell = {
+      ...shell,
+      run: async (host, command, ...rest) => {
+        if (events.at(-1) === `run.${ending}`) throw new Error('the process died');
+        if (ending === 'abandoned' && events.length > 0) await sendControlRequest(store, 'cancel');
+        return shell.run(host, command, ...rest);
+      },
+    };
+    const start = (ports: Runtime['ports']) =>
+      startOrResumeRun(
+        { ...runtime, ports },
+        {
+          only: [],
+          trigger: { kind: 'operator' },
+          stop: new AbortController().signal,
+          onFindings: () => undefined,
+          onEvent: ({ event }) => events.push(event.type),
+        },
+      );
+    const listLockFiles = () => [...world.pmxcfs.made.keys()].filter((path) => path.includes('proxroll')).sort();
+    await clock.drive(
+      (async () => {
+        await assert.rejects(start({ ...runtime.ports, shell: dyingShell }), /the process died/);
+        assert.deepEqual(listLockFiles(), ['priv/lock/proxroll', 'priv/proxroll-holder.json']);
+        assert.notEqual(await store.read('unfinished'), undefined, 'the boot unit would not start proxroll');
+        await start(runtime.ports);
+        assert.deepEqual(listLockFiles(), []);
+        assert.equal(await store.read('unfinished'), undefined);
+        assert.equal(events.filter((type) => type === 'run.began').length, 1);
+      })(),
+    );
+  });
