@@ -75,7 +75,8 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   const messages = verifyNotificationsReceived(receivers, [
     [/^started: 1 node \(lab\)$/],
     [/^pve1 is about to reboot \(lab\)$/],
-    [/^pve1 is not back \(lab\)$/],
+    // Each peer sends its own alert, because it cannot know whether the other one is up.
+    ...peers.map(() => [/^pve1 is not back \(lab\)$/]),
     [/^1 node patched, pve2 and pve3 skipped \(lab\)$/],
   ]);
   await processes.stop();
