@@ -98,16 +98,14 @@ async function verifyStoppedSshd(fixture: ClusterFixture): Promise<readonly Verd
   const again = '/root/ssh-again';
   const wait = `systemctl stop ssh.socket ssh.service; while [ ! -e ${again} ]; do sleep 0.1; done; systemctl start ssh.service`;
   await cluster.ssh.run(node.address, `systemd-run --quiet --collect --unit=lab-without-ssh -- sh -c '${wait}'`);
-  await pollUntil('sshd of pve3 stopped', 30_000, async () =>
-    (await cluster.ssh.try(node.address, 'true')).exitCode === 255 ? true : undefined,
-  );
+  // The lab's shared connection may outlive sshd, so a command that succeeds does not show that sshd is running.
+  const isSshdListening = async () => (await cluster.ssh.try(node.address, "ss -Hltn 'sport = :22'")).stdout !== '';
+  await pollUntil('sshd of pve3 stopped', 30_000, async () => ((await isSshdListening()) ? undefined : true));
   const checked = await captureAsOperator(cluster, 'proxroll check');
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   const status = await waitForServiceExitCode(fixture);
   await writeFile(join(node.host.root, again), '');
-  await pollUntil('sshd of pve3 back', 30_000, async () =>
-    (await cluster.ssh.try(node.address, 'true')).exitCode === 0 ? true : undefined,
-  );
+  await pollUntil('sshd of pve3 back', 30_000, async () => (await isSshdListening()) || undefined);
   return [
     createVerdict('sshd stopped: check ends with exit code 3', findWrongExitCode(checked, 3)),
     createVerdict('sshd stopped: the node is named', findMissingOutput(checked, /pve3 cannot be reached over ssh/)),
