@@ -47,8 +47,17 @@ groups:
           description: 'On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#4{{ end }}'
 
+      - alert: ProxrollDrainLong
+        expr: time() - proxroll_node_drained_since_timestamp_seconds > 3 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} of {{ $labels.cluster }} has been drained for {{ $value | humanizeDuration }}'
+          description: 'No patch run starts until it is back in service. On the node where proxroll runs: proxroll undrain {{ $labels.node }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#node.drained{{ end }}'
+
       - alert: ProxrollLoanOutstanding
-        expr: sum without (kind) (proxroll_loans_outstanding) > 0 unless proxroll_run_in_progress == 1
+        expr: sum without (kind) (proxroll_loans_outstanding) > 0 unless proxroll_run_in_progress == 1 unless ignoring (node) proxroll_node_drained == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -57,7 +66,8 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#4{{ end }}'
 
       - alert: ProxrollRunLong
-        expr: proxroll_run_in_progress == 1 and time() - proxroll_last_run_start_timestamp_seconds > 24 * 3600
+        # The days that a node spends drained are not part of the run's work.
+        expr: proxroll_run_in_progress == 1 and time() - proxroll_last_run_start_timestamp_seconds > 24 * 3600 unless ignoring (node) max_over_time(proxroll_node_drained[1d]) == 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -116,7 +126,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The pending updates of {{ $labels.machine }} of {{ $labels.cluster }} are unknown'
-          description: 'It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+          description: '{{ with printf "proxroll_node_drained{cluster=%q,node=%q} == 1" $labels.cluster $labels.machine | query }}It is drained for maintenance. {{ end }}It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#packages{{ end }}'
 
       - alert: ProxrollMachineSecurityPending

@@ -251,6 +251,8 @@ export interface CliActions {
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
   refreshInventory(): Promise<string | undefined>;
+  /** Sends a reminder if a node is drained and none was sent today, and waits for its delivery. */
+  remindOfDrainedNode(): Promise<void>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
   guests(vmids: readonly number[]): Promise<readonly GuestListRow[]>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */

@@ -18,6 +18,8 @@ import { valueOrDefault } from '../model/query-result.ts';
 import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
+import { findDrainedNode } from '../engine/journal/drained-node.ts';
+import { addDrainToRow } from './drained-node.ts';
 
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
@@ -45,6 +47,7 @@ export async function collectInventory(
   const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
   const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
   const listRefreshes = listPackageListRefreshes(lastRun);
+  const drainedNode = lastRun && findDrainedNode(lastRun)?.node;
   const context: InspectionContext = {
     runtime,
     cluster,
@@ -60,13 +63,16 @@ export async function collectInventory(
     // guest is no longer configured for patching.
     const previousRow = stored?.name === target.row.name && target.row.enrolled ? stored : undefined;
     const listed = addRunRecords(target.row, previousRow, history, listRefreshes);
+    // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
+    const isDrained = target.kind === 'node' && target.row.name === drainedNode;
+    const limits = isDrained ? { fetchLists: false, fetchChangelogs: false } : {};
     const release = await slots.acquire();
     try {
       const result = await runOrReturnSkipReason(listed.title, runtime, () =>
-        inspectTarget({ ...target, row: listed }, { ...context, previous: previousRow }),
+        inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
       );
       const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
-      return { ...inspected, row: mergeInventoryRow(inspected.row, previousRow) };
+      return { ...inspected, row: addDrainToRow(mergeInventoryRow(inspected.row, previousRow), lastRun) };
     } finally {
       release();
     }

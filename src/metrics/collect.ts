@@ -23,7 +23,8 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { isMachineStep, getStepStageName, getStepKindWithoutStage } from '../model/plan/step.ts';
 import { resolveProxmoxWebUrl } from '../model/network/address.ts';
 import type { Runtime } from '../engine/runtime.ts';
-import type { RunState } from '../engine/journal/run-state.ts';
+import { findUnverifiedDrainedNode, isPausedForMaintenance } from '../engine/journal/drained-node.ts';
+import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
@@ -184,9 +185,14 @@ function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptProgressM
   });
 }
 
+function getRunResult(state: RunState, isRunActive: boolean): RunResult {
+  if (state.phase === 'running' && !isRunActive) return 'failed';
+  if (state.phase === 'finished' && hasRunFailuresOrHealthProblems(state)) return 'incomplete';
+  return isPausedForMaintenance(state) ? 'drained' : state.phase;
+}
+
 export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetrics {
-  const hasFailed = state.phase === 'finished' && hasRunFailuresOrHealthProblems(state);
-  const result: RunResult = state.phase === 'running' && !isRunActive ? 'failed' : hasFailed ? 'incomplete' : state.phase;
+  const result = getRunResult(state, isRunActive);
   const memoryByVmid = new Map(
     state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? [],
   );
@@ -202,7 +208,10 @@ export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetri
     beganAtMs: state.beganAtMs,
     tookMs: state.lastAtMs - state.beganAtMs,
     result,
-    ...omitUndefined({ pausedAtMs: state.phase === 'paused' ? state.paused?.atMs : undefined }),
+    ...omitUndefined({
+      pausedAtMs: result === 'paused' ? state.paused?.atMs : undefined,
+      drained: isRunOver(state) ? undefined : findUnverifiedDrainedNode(state),
+    }),
     movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryByVmid.get(vmid) ?? 0), 0),
     guestsInterrupted: new Set([...interrupted.map(({ vmid }) => vmid), ...restarted]).size,
     ...(result === 'running' ? { apt: buildAptMetrics(state) } : {}),

@@ -43,6 +43,7 @@ import { collectInventory, type CollectedInventory } from '../inventory/refresh.
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { knownValue, type QueryResult } from '../model/query-result.ts';
 import { addInventoryToMetrics } from './inventory-metrics.ts';
+import { findDrainedNode } from '../engine/journal/drained-node.ts';
 
 export interface MetricsWriter {
   /**
@@ -156,7 +157,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           machines = conditions.patchStatuses;
           inventory = knownValue(conditions.inventory);
           await writeInventory(store, conditions.inventory).catch(onTrouble);
-          forecast = await readNextRunForecast(runtime, clusterState);
+          forecast = await readNextRunForecast(runtime, clusterState, lastRun);
           return markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
         });
       await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : 2 * 60_000, queue);
@@ -179,7 +180,7 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   if (!isRunActive) await writeMetricsHistory(store, history);
   const { inventory, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
   if (!isRunActive) await writeInventory(store, inventory);
-  const forecast = await readNextRunForecast(runtime, clusterState);
+  const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, isExecuting: isRunActive };
   const metrics = buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
   return addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs);
@@ -200,13 +201,18 @@ export async function refreshRunMetrics(
 }
 
 /** Returns `undefined` if the state of the timer cannot be read. */
-async function readNextRunForecast(runtime: Runtime, clusterState: ClusterState): Promise<NextRunForecast | undefined> {
+async function readNextRunForecast(
+  runtime: Runtime,
+  clusterState: ClusterState,
+  lastRun: RunState | undefined,
+): Promise<NextRunForecast | undefined> {
   const localShell: HostShell = { shell: runtime.ports.shell, host: { name: clusterState.ownNode, own: true } };
   const [timer, hold] = await Promise.all([
     tryQuery(localShell, isProxrollTimerActiveQuery),
     readClusterHold(localShell, runtime.ports.clock),
   ]);
-  return timer.known ? forecastNextRun(runtime, clusterState, timer.value && hold === undefined) : undefined;
+  const isSuspended = hold !== undefined || (lastRun !== undefined && findDrainedNode(lastRun) !== undefined);
+  return timer.known ? forecastNextRun(runtime, clusterState, timer.value && !isSuspended) : undefined;
 }
 
 /**

@@ -5,8 +5,9 @@ import type { TemporaryChange } from './run/temporary-change.ts';
 
 /**
  * `incomplete` means that the run finished but a machine failed. `failed` means that the run is unfinished and no process is executing it.
+ * `drained` means that the run has emptied a node for manual maintenance, which does not count as `paused`.
  */
-export const runResults = ['running', 'finished', 'incomplete', 'paused', 'abandoned', 'failed'] as const;
+export const runResults = ['running', 'finished', 'incomplete', 'paused', 'abandoned', 'failed', 'drained'] as const;
 export type RunResult = (typeof runResults)[number];
 
 /** `kernel` means that the next boot uses a different kernel, and `system` that packages have requested a reboot. */
@@ -61,6 +62,8 @@ export interface RunMetrics {
   readonly tookMs: number;
   readonly result: RunResult;
   readonly pausedAtMs?: number;
+  /** The node that is out of service for manual maintenance, until `proxroll undrain` has verified it. */
+  readonly drained?: { readonly node: string; readonly sinceMs: number };
   /** The total memory of migrated guests. A guest that moved twice counts twice. */
   readonly movedBytes: number;
   readonly guestsInterrupted: number;

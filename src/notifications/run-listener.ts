@@ -5,6 +5,9 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';
 
+/** `timer-start` means that the timer started no run because of the paused one. */
+export type ReminderOccasion = 'timer-start' | 'daily-refresh';
+
 /** Observes a run. None of its methods throws, and only `waitForPending` and `flush` make the caller wait. */
 export interface RunListener {
   /** Receives each freshly discovered cluster state. */
@@ -15,8 +18,8 @@ export interface RunListener {
   onEnd(outcome: RunOutcome): void;
   /** Reports that the timer will soon start this run. */
   onUpcomingRun(run: UpcomingRun, clusterState: ClusterState): void;
-  /** Reports that no new run was started, because the given run is paused and needs an administrator. */
-  onOperatorNeeded(state: RunState): void;
+  /** Reports that the given run is still paused and needs an administrator. */
+  onOperatorNeeded(state: RunState, occasion: ReminderOccasion): void;
   /** Reports that the run ended with an error. */
   onError(error: unknown): void;
   /** Waits up to a minute until everything that was reported so far has been delivered. */

@@ -33,6 +33,9 @@ import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootNotification } from './reboot-message.ts';
 import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
+import { formatDrainOutcome, formatMaintenanceDuration, getDrainStatus } from '../report/status/drain-status.ts';
+import { buildDrainReminderNotification, buildNodeDrainedNotification } from './drain-messages.ts';
+import type { ReminderOccasion } from './run-listener.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
@@ -42,10 +45,13 @@ import { summarizeCveResults } from '../model/cves/run-results.ts';
 export function buildJournalEventNotification({ event, at }: JournalEntry, state: RunState): NotificationMessage | undefined {
   switch (event.type) {
     case 'plan.made':
-      return isEmptyPlan(event.plan) ? undefined : buildStartMessage(state, at);
+      // A drain run is announced once its node is safe to work on.
+      return isEmptyPlan(event.plan) || state.manualNode !== undefined ? undefined : buildStartMessage(state, at);
     case 'step.started':
       return buildRestartMessage(state, event.step, at);
-    case 'run.paused':
+    case 'run.paused': {
+      const drain = event.code === 'node.drained' ? getDrainStatus(state) : undefined;
+      if (drain !== undefined) return buildNodeDrainedNotification(state, drain, at);
       return {
         ...getNotificationRunFields(state, at),
         kind: 'paused',
@@ -70,6 +76,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
           ],
         ),
       };
+    }
     case 'run.finished': {
       const hasFailed = hasRunFailuresOrHealthProblems(state);
       return {
@@ -78,7 +85,9 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         severity: hasFailed ? 'error' : event.left.length === 0 && state.warnings.length === 0 ? 'info' : 'warning',
         outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
         text: [
-          `It took ${formatDurationExcludingPauses(state.beganAtMs, at, state.pauses)}`,
+          state.drainedAtMs === undefined
+            ? `It took ${formatDurationExcludingPauses(state.beganAtMs, at, state.pauses)}`
+            : `It was drained for ${formatMaintenanceDuration(state)}, and scheduled runs are no longer suspended`,
           ...summarizeCveResults(event.cves),
           ...formatGuestDowntimes(state).map((text) => capitalizeSentence(text)),
         ]
@@ -108,11 +117,8 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         ...getNotificationRunFields(state, at),
         kind: 'abandoned',
         severity: event.outstanding.length === 0 ? 'warning' : 'error',
-        outcome:
-          event.outstanding.length === 0
-            ? 'cancelled, temporary changes undone'
-            : `cancelled, ${pluralize(event.outstanding.length, 'change')} to revert manually`,
-        text: 'Updates that were already installed are not rolled back.',
+        outcome: `${formatDrainOutcome(state) ?? 'cancelled'}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
+        text: state.manualNode === undefined ? 'Updates that were already installed are not rolled back.' : '',
         facts: toNotificationFacts(
           ...event.outstanding.map((text): NameValuePair => ['undo by hand', text]),
           ...listMachineResultNotificationFacts(state),
@@ -176,8 +182,14 @@ export function buildRunBlockedNotification(
   };
 }
 
-/** Builds the notification that the timer started no run because the previous one is still paused. */
-export function buildStillPausedNotification(state: RunState, atMs: number): NotificationMessage {
+/** Builds the notification that the timer started no run because the previous one is still paused, or that a node is still drained. */
+export function buildStillPausedNotification(
+  state: RunState,
+  atMs: number,
+  occasion: ReminderOccasion = 'timer-start',
+): NotificationMessage {
+  const drain = getDrainStatus(state);
+  if (drain !== undefined) return buildDrainReminderNotification(state, drain, occasion, atMs);
   const { what = 'unknown reason', seen = '', next = '' } = state.paused ?? {};
   return {
     ...getNotificationRunFields(state, atMs),
@@ -308,7 +320,8 @@ function buildResumedRebootMessage(state: RunState, atMs: number): NotificationM
 }
 
 /** Names the machines that were skipped without failing, for example because they were on hold, unreachable or could not be drained. */
-function summarizeSkipped({ plan, nodesDone }: RunState): readonly string[] {
+function summarizeSkipped({ plan, nodesDone, manualNode }: RunState): readonly string[] {
+  if (manualNode !== undefined) return [];
   const names = new Set([
     ...(plan?.left ?? []).flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject])),
     ...nodesDone.flatMap((done) => (done.failed !== true && wasMachineSkippedOrFailed(done) ? [done.node] : [])),

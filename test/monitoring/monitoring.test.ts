@@ -40,6 +40,7 @@ const figures: ClusterMetrics = {
     tookMs: 4_000_000,
     result: 'paused',
     pausedAtMs: 1_763_784_000_000,
+    drained: { node: 'pve2', sinceMs: 1_763_782_000_000 },
     movedBytes: 24 * 1024 ** 3,
     guestsInterrupted: 1,
     loans: [{ kind: 'noout', takenAtMs: 1_763_781_000_000 }],

@@ -185,6 +185,39 @@ tests:
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
               description: 'HA maintenance, noout, a guest on another node or the like. On the node where proxroll runs: proxroll loans lists them with the commands to undo them'
 
+  - name: a drained node raises no alert about the run, and one of its own after three days
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x1200' }
+      - { series: 'proxroll_node_drained{cluster="homelab",node="pve2"}', values: '1x1152 stale' }
+      - { series: 'proxroll_node_drained_since_timestamp_seconds{cluster="homelab",node="pve2"}', values: '0x1152 stale' }
+      - { series: 'proxroll_run_in_progress{cluster="homelab"}', values: '0x1150 1x49' }
+      - { series: 'proxroll_last_run_start_timestamp_seconds{cluster="homelab"}', values: '0x1200' }
+      - { series: 'proxroll_loans_outstanding{cluster="homelab",kind="noout"}', values: '1x1200' }
+      - { series: 'proxroll_update_status{cluster="homelab",stage="pve",machine="pve2",status="unknown"}', values: '1x1152' }
+    alert_rule_test:
+      - { alertname: ProxrollLoanOutstanding, eval_time: 2d }
+      - { alertname: ProxrollDrainLong, eval_time: 2d23h }
+      - alertname: ProxrollDrainLong
+        eval_time: 3d6h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, node: pve2 }
+            exp_annotations:
+              summary: pve2 of homelab has been drained for 3d 6h 0m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#node.drained
+              description: 'No patch run starts until it is back in service. On the node where proxroll runs: proxroll undrain pve2'
+      - alertname: ProxrollUpdatesUnknown
+        eval_time: 2d
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: pve, machine: pve2, status: unknown }
+            exp_annotations:
+              summary: The pending updates of pve2 of homelab are unknown
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#packages
+              description: 'It is drained for maintenance. It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+      # The guests are moving back, four days after the run began.
+      - { alertname: ProxrollRunLong, eval_time: 4d2h }
+      - { alertname: ProxrollDrainLong, eval_time: 4d2h }
+
   - name: loans of a run that goes on must be quiet, a run of more than a day must not
     interval: 5m
     input_series:

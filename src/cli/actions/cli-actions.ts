@@ -34,6 +34,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import type { CliActions } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
+import { remindOfDrainedNode } from './drain-reminder.ts';
 import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
 import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
@@ -69,6 +70,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...createInventoryActions(runtime, isServiceActive, async () => {
       if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();
     }),
+    remindOfDrainedNode: () => remindOfDrainedNode(runtime.ports, listener),
     ...metricsActions,
     setServiceStatus,
     check: async () => {

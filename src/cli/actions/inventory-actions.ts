@@ -8,6 +8,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -39,7 +40,10 @@ export function createInventoryActions(
 async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
   if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';
   try {
-    return (await findUnfinishedRun(store)) === undefined ? undefined : 'an earlier run has not finished yet; see: proxroll status';
+    const unfinished = await findUnfinishedRun(store);
+    // A drain run installs nothing, and may last for days.
+    if (unfinished === undefined || findDrainedNode(unfinished) !== undefined) return undefined;
+    return 'an earlier run has not finished yet; see: proxroll status';
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return 'the journal of an earlier run is damaged, so that run may not have finished; see: proxroll status';

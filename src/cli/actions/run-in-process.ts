@@ -5,6 +5,7 @@ import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/lifecycle
 import type { Runtime } from '../../engine/runtime.ts';
 import { localLockHolderDescription, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
 import type { RunCommandOutcome, StartRunOptions } from '../interfaces.ts';
+import { remindOfPausedRun } from './drain-reminder.ts';
 import { writeReportFiles } from './report-files.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 
@@ -42,7 +43,7 @@ export async function executeRunInProcess(
     await listener.flush(stop.aborted);
     throw error;
   });
-  if (outcome.kind === 'needs-operator') listener.onOperatorNeeded(outcome.state);
+  if (outcome.kind === 'needs-operator') await remindOfPausedRun(runtime.ports, listener, outcome.state, 'timer-start');
   else listener.onEnd(outcome);
   // The saved command-line options of the run (the run request) are kept if the run is, or may be, unfinished.
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);

@@ -69,7 +69,7 @@ export function createNotificationListener(
       onClusterState(clusterState);
       notify(buildUpcomingRunNotification(origin, clock.now(), run));
     },
-    onOperatorNeeded: (state) => notify(buildStillPausedNotification(state, clock.now())),
+    onOperatorNeeded: (state, occasion) => notify(buildStillPausedNotification(state, clock.now(), occasion)),
     onError: (error) => {
       notifyPause();
       notify(buildRunFailedNotification(origin, clock.now(), error instanceof Error ? error.message : String(error)));
@@ -86,7 +86,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onEvent: (entry, state) => listeners.forEach((listener) => listener.onEvent(entry, state)),
     onEnd: (outcome) => listeners.forEach((listener) => listener.onEnd(outcome)),
     onUpcomingRun: (run, clusterState) => listeners.forEach((listener) => listener.onUpcomingRun(run, clusterState)),
-    onOperatorNeeded: (state) => listeners.forEach((listener) => listener.onOperatorNeeded(state)),
+    onOperatorNeeded: (state, occasion) => listeners.forEach((listener) => listener.onOperatorNeeded(state, occasion)),
     onError: (error) => listeners.forEach((listener) => listener.onError(error)),
     waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),
     flush: async (isUrgent) => void (await Promise.all(listeners.map((listener) => listener.flush(isUrgent)))),

@@ -15,6 +15,8 @@ import { Exit } from '../exit-codes.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import { formatSuspendedRunsNotice } from '../../report/status/drain-status.ts';
 
 interface TestResult {
   readonly receiver: string;
@@ -98,6 +100,8 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions);
+  const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
+  if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
   if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
   const isNew = blockingRun === undefined || blockingRun.state === undefined || pausedRunNeedsOperator(blockingRun.state);

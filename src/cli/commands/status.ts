@@ -11,6 +11,7 @@ import { getFinishedRunExitCode } from '../run-outcome.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -60,7 +61,8 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       else {
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), isInterrupted ? 'lost' : earlier));
         notes.forEach((note) => session.print(note));
-        printNextScheduledRun(session, nextRun);
+        // The status of a drained node already says that scheduled runs are suspended.
+        if (findDrainedNode(state) === undefined) printNextScheduledRun(session, nextRun);
       }
       if (isInterrupted) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
       session.exit = state.phase === 'paused' || isInterrupted ? Exit.paused : getFinishedRunExitCode(state);

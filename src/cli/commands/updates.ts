@@ -25,9 +25,12 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .action(async (name: string | undefined, { cve, refresh, json }: UpdatesOptions) => {
       const actions = await (refresh ? session.connect() : session.connectForRecords());
       if (refresh) {
+        // The daily service has no terminal. The reminder comes first, so that it is sent even if the cluster cannot be read.
+        if (!session.environment.interactive) await actions.remindOfDrainedNode();
         session.printNotice('Checking the machines for updates …');
         const limitation = await actions.refreshInventory();
         if (limitation !== undefined) session.printNotice(`proxroll: ${limitation}`);
+        await actions.flushListeners();
       }
       const stored = await actions.readInventory();
       const nowMs = session.environment.clock.now();

@@ -67,6 +67,7 @@ const rowSchema = z.object({
   lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
   hasUpdateCommand: z.literal(true).exactOptional(),
+  drainedSinceMs: z.number().exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: z.array(z.number()),
 });

@@ -21,3 +21,11 @@ export function findUnverifiedDrainedNode({ manualNode: node, drainedAtMs: since
   if (node === undefined || sinceMs === undefined) return undefined;
   return steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done' ? undefined : { node, sinceMs };
 }
+
+/**
+ * Returns true if the run has handed its node over to the administrator and nothing has gone wrong since. Such a pause is the purpose of
+ * the run, whereas a pause during `proxroll drain` or `proxroll undrain` is a problem like any other.
+ */
+export function isPausedForMaintenance({ phase, paused }: Pick<RunState, 'phase' | 'paused'>): boolean {
+  return phase === 'paused' && paused?.code === 'node.drained';
+}

@@ -124,9 +124,13 @@ export async function readEarlierRuns(store: StateStore, run: string): Promise<r
   const runs = await listRuns(store);
   const index = runs.includes(run) ? runs.indexOf(run) : runs.length;
   const states: RunState[] = [];
-  for (const name of runs.slice(Math.max(0, index - earlierRunCount), index)) {
+  let counted = 0;
+  for (const name of runs.slice(0, index).reverse()) {
     const stored = await readRun(store, name);
-    if (stored.readable) states.push(stored.state);
+    if (stored.readable) states.unshift(stored.state);
+    // Drain runs yield no estimates, so draining each node of a large cluster must not displace the runs that do.
+    if (!stored.readable || stored.state.manualNode === undefined) counted++;
+    if (counted === earlierRunCount) break;
   }
   return states;
 }

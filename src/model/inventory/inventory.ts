@@ -32,6 +32,8 @@ export interface InventoryRow {
   readonly readError?: string;
   readonly lastListRefresh?: PackageListRefreshAttempt;
   readonly lastPatchedAtMs?: number;
+  /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
+  readonly drainedSinceMs?: number;
   /** Why the next run will skip the machine. It is missing if the next run will include it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
   /**

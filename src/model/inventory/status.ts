@@ -10,6 +10,7 @@ export const updateStatuses = [
   'stale',
   'restart-needed',
   'updates',
+  'drained',
   'skipped',
   'up-to-date',
   'not-enrolled',
@@ -23,6 +24,7 @@ export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
   stale: 'stale',
   'restart-needed': 'restart needed',
   updates: 'updates',
+  drained: 'drained',
   skipped: 'skipped',
   'up-to-date': 'up to date',
   'not-enrolled': 'not enrolled',
@@ -146,6 +148,7 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   if (current.needsRestart) return finish('restart-needed', current);
   if (counts.pending > 0) return finish('updates', current);
   if (!row.enrolled) return finish('not-enrolled', current);
+  if (row.drainedSinceMs !== undefined) return finish('drained', current);
   return finish(row.skipReason === undefined ? 'up-to-date' : 'skipped', current);
 }
 

@@ -105,10 +105,11 @@ export function sanitizeNotification({ brief, ...message }: NotificationMessage)
 }
 
 /**
- * Returns true if the notification is not urgent and should arrive without a sound. Scheduled runs and their advance notices usually happen
- * at night, when a phone should not wake its owner.
+ * Returns true if the notification is not urgent and should arrive without a sound. Scheduled runs, their advance notices and the reminders
+ * of a drained node usually happen at night, when a phone should not wake its owner.
  */
-export function isSilentNotification({ kind, severity }: Pick<NotificationMessage, 'kind' | 'severity'>): boolean {
+export function isSilentNotification({ kind, severity, code }: Pick<NotificationMessage, 'kind' | 'severity' | 'code'>): boolean {
+  if (code === 'node.drained') return true;
   return kind !== 'test' && (severity === 'info' || kind === 'planned' || (kind === 'finished' && severity !== 'error'));
 }
 

@@ -42,6 +42,8 @@ export function estimateMachineEndTimes(
   // No estimate is possible before the plan exists, because the nodes are still contacting their mirrors, which takes an unpredictable
   // time.
   if (state.phase !== 'running' || state.plan === undefined) return ends;
+  // A drain run ends only after the administrator's work, which cannot be estimated.
+  if (state.manualNode !== undefined && state.drainedAtMs === undefined) return ends;
   const stats = buildStepDurationStats([...earlierRuns, state]);
   let medianMs = 0;
   // The delays of steps are independent, so their variances add up.

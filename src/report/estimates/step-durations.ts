@@ -89,6 +89,8 @@ const samplesCache = new WeakMap<RunState, readonly Sample[]>();
  * Returns the measured step durations of a run. Steps that were interrupted are left out, because a pause or a crash distorts the duration.
  */
 function getSamples(state: RunState): readonly Sample[] {
+  // The steps of a drain run are not typical: its node has usually been up for a while when the run verifies it.
+  if (state.manualNode !== undefined) return [];
   const cached = samplesCache.get(state);
   if (cached !== undefined) return cached;
   const samples = [...state.steps.values()].flatMap((stepState): readonly Sample[] =>

@@ -10,6 +10,8 @@ import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { countInstalledPackagesAndReboots, formatMachineCounts } from '../status/results.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 /** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
 export type PastRun =
@@ -26,8 +28,12 @@ function formatRunLine(state: RunState): string {
   const { packages, reboots } = countInstalledPackagesAndReboots(state);
   const took = formatDuration(getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses));
   const why = state.phase === 'paused' ? ` [${state.paused?.code ?? ''}]` : '';
-  const facts = [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].join(', ');
-  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${`${state.phase}${why}`.padEnd(9)}  ${took.padEnd(11)}  ${facts}`;
+  const phase = isPausedForMaintenance(state) ? 'drained' : `${state.phase}${why}`;
+  const facts =
+    state.manualNode === undefined
+      ? [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].join(', ')
+      : `manual maintenance of ${state.manualNode}`;
+  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${phase.padEnd(9)}  ${took.padEnd(11)}  ${facts}`;
 }
 
 export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[] {
@@ -38,6 +44,7 @@ export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[]
       run: state.run,
       readable: true,
       phase: state.phase,
+      ...omitUndefined({ manualNode: state.manualNode }),
       beganAtMs: state.beganAtMs,
       lastAtMs: state.lastAtMs,
       nodes: state.nodesDone,

@@ -15,6 +15,8 @@ import {
   buildReportSections,
   buildReportStepsTable,
   buildUrgentReportSections,
+  formatReportHeadline,
+  getReportTone,
   type ReportCell,
   type ReportSection,
   type ReportTable,
@@ -23,6 +25,7 @@ import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { renderCollapsibleHtml, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';
 import { renderRunTimelineHtml } from './timeline.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 /** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
@@ -36,7 +39,7 @@ export function renderHtmlReport(report: RunReport): string {
           content="default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
         />
         <meta name="referrer" content="no-referrer" />
-        <title>${report.cluster}: ${capitalizeSentence(report.headline)} (${report.run})</title>
+        <title>${report.cluster}: ${formatReportHeadline(report)} (${report.run})</title>
         <style>
           ${{ source: reportStylesheet }}
         </style>
@@ -59,7 +62,6 @@ export function renderHtmlReport(report: RunReport): string {
 function renderHeader(report: RunReport): SafeHtml {
   const { phase, totals, nodes } = report;
   const lostMs = report.lost.reduce((sum, { ms }) => sum + ms, 0);
-  const tone = phase === 'finished' && report.incomplete !== true ? 'good' : phase === 'running' ? 'warn' : 'bad';
   const renderStatistic = (what: string, value: string) =>
     markup`<div>
       <dt>${what}</dt>
@@ -80,8 +82,8 @@ function renderHeader(report: RunReport): SafeHtml {
     [String(totals.loansOut), 'temporary changes in place'],
   ];
   return markup`<header>
-    <p class="eyebrow"><span class="outcome ${tone}">${phase}</span>cluster ${report.cluster}</p>
-    <h1>${capitalizeSentence(report.headline)}</h1>
+    <p class="eyebrow"><span class="outcome ${getReportTone(report)}">${isPausedForMaintenance(report) ? 'drained' : phase}</span>cluster ${report.cluster}</p>
+    <h1>${formatReportHeadline(report)}</h1>
     <p class="soft">
       Run ${report.run}, ${formatRunMetadata(report)}
     </p>
@@ -97,14 +99,15 @@ function renderHeader(report: RunReport): SafeHtml {
   </header>`;
 }
 
-function renderPauseNote({ paused, down }: RunReport): SafeHtml {
+function renderPauseNote(report: RunReport): SafeHtml {
+  const { paused, down, drained } = report;
   if (paused === undefined) return emptyHtml;
-  const rows = listPauseDetails(paused, down).map(
+  const rows = listPauseDetails(paused, down, drained).map(
     ([name, text]) =>
       markup`<dt>${capitalizeSentence(name)}</dt>
         <dd>${text}</dd>`,
   );
-  return markup`<section class="note bad" aria-labelledby="paused-title">
+  return markup`<section class="note ${getReportTone(report)}" aria-labelledby="paused-title">
     <h2 id="paused-title">${formatPauseTitle(paused)}</h2>
     <dl>
       ${rows}

@@ -30,6 +30,7 @@ import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type 
 import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
+import { getDrainStatus, type DrainStatus } from '../status/drain-status.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -53,6 +54,10 @@ export interface RunReport {
   /** The time from `beganAtMs` to `lastAtMs`, excluding pauses. */
   readonly workedMs: number;
   readonly paused?: RecordedPause;
+  /** The node that the run drains for manual maintenance. It is missing for all other runs. */
+  readonly manualNode?: string;
+  /** This is set while the run is waiting for `proxroll undrain`. */
+  readonly drained?: DrainStatus;
   /** The guests that were down because of the run when its last journal entry was written. */
   readonly down: readonly string[];
   readonly totals: RunTotals;
@@ -124,6 +129,8 @@ export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'g
 }
 
 export interface PlannedNodeUpdate {
+  /** This is set if the node is only drained, for manual maintenance. */
+  readonly isManual?: true;
   readonly packages: number;
   readonly rebootReasons: readonly string[];
   /** The planned reboot method. It is missing for a normal reboot. */
@@ -166,6 +173,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     lastAtMs: state.lastAtMs,
     workedMs: getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses),
     ...omitUndefined({ paused: state.phase === 'paused' ? state.paused : undefined }),
+    ...omitUndefined({ manualNode: state.manualNode, drained: getDrainStatus(state) }),
     down: listGuestsStoppedByRun(state),
     totals: {
       nodesDone: nodes.filter((node) => node.status === 'done').length,
@@ -193,7 +201,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     ...(state.hooks.length === 0 ? {} : { hooks: state.hooks }),
     shares: computeRunTimeBreakdown(state, spans),
     lost: findRunDelays(state, spans, guests, earlierRuns),
-    learnedFrom: earlierRuns.length,
+    learnedFrom: earlierRuns.filter(({ manualNode }) => manualNode === undefined).length,
   };
 }
 
@@ -244,6 +252,7 @@ function buildPlannedTurn(state: RunState, nodePlan: NodePlan, earlierRuns: read
   // Without earlier runs the estimate would be a guess, which would be misleading next to the measured time.
   const expectedMs = earlierRuns.length === 0 ? undefined : estimateNodeUpdateDurationMs(state, nodePlan.node, earlierRuns);
   return {
+    ...(state.manualNode === undefined ? {} : { isManual: true as const }),
     packages: nodePlan.set.changes.length,
     rebootReasons: nodePlan.rebootReasons,
     ...omitUndefined({ rebootBy: nodePlan.steps.map(getFastRebootMethod).find((by) => by !== undefined) }),

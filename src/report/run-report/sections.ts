@@ -15,6 +15,7 @@ import { formatPercentage } from './time-breakdown.ts';
 import { formatCveIds, type MachineCveResult } from '../../model/cves/run-results.ts';
 import { judgeHookResult } from '../../gates/hooks.ts';
 import { describeHookResult, formatHookTitle } from '../../model/run/hook.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
@@ -54,11 +55,13 @@ export interface UnfinishedPatchWorkItem {
 }
 
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
-export function listUnfinishedWorkInReport({ nodes, left, skippedUpdates = [] }: RunReport): readonly UnfinishedPatchWorkItem[] {
+export function listUnfinishedWorkInReport({ nodes, left, drained, skippedUpdates = [] }: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
-    ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
-      (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
-    ),
+    ...nodes
+      .filter(({ node }) => node !== drained?.node)
+      .flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
+        (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
+      ),
     ...skippedUpdates,
     ...left.filter((skipped) => !isSkippedAsUpToDate(skipped)),
   ];
@@ -114,7 +117,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
-    [{ text: node.result.word, as: getResultTone(node) }],
+    [{ text: node.result.word, as: isPausedForMaintenance(report) ? 'warn' : getResultTone(node) }],
     formatPlannedNodeUpdate(node),
     [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
@@ -140,6 +143,17 @@ function buildNodesSection(report: RunReport): ReportSection {
   };
 }
 
+/** Capitalizes the headline, unless it starts with the name of the drained node. */
+export function formatReportHeadline({ headline, manualNode }: RunReport): string {
+  return capitalizeSentence(headline, manualNode === undefined ? [] : [manualNode]);
+}
+
+/** Returns the colour of the report's headline. */
+export function getReportTone(report: RunReport): Exclude<ReportStatusColour, 'soft'> {
+  if (report.phase === 'finished') return report.incomplete === true ? 'bad' : 'good';
+  return report.phase === 'running' || isPausedForMaintenance(report) ? 'warn' : 'bad';
+}
+
 function getResultTone(node: NodeReport): ReportStatusColour {
   if (node.status === 'paused' || node.failed === true || (node.status === 'left' && node.endedAtMs === undefined)) return 'bad';
   return node.status !== 'done' || node.result.remaining.length > 0 ? 'warn' : 'good';
@@ -148,11 +162,11 @@ function getResultTone(node: NodeReport): ReportStatusColour {
 export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'planned' | 'gets'>): string {
   if (gets !== undefined) return gets.join(', ');
   if (planned === undefined) return '–';
-  const { packages, rebootReasons, rebootBy, guests, guestsGoingDown } = planned;
+  const { isManual, packages, rebootReasons, rebootBy, guests, guestsGoingDown } = planned;
+  const reboot = rebootReasons.length === 0 ? 'no reboot' : rebootBy === undefined ? 'reboot' : fastRebootLabels[rebootBy];
   const toMove = guests - guestsGoingDown;
   return [
-    pluralize(packages, 'package'),
-    rebootReasons.length === 0 ? 'no reboot' : rebootBy === undefined ? 'reboot' : fastRebootLabels[rebootBy],
+    ...(isManual ? ['manual maintenance'] : [pluralize(packages, 'package'), reboot]),
     ...(toMove === 0 ? [] : [`${pluralize(toMove, 'guest')} to move`]),
     ...(guestsGoingDown === 0 ? [] : [`${toMove === 0 ? pluralize(guestsGoingDown, 'guest') : guestsGoingDown} to shut down`]),
   ].join(', ');
@@ -332,13 +346,18 @@ function buildHooksSection(hooks: NonNullable<RunReport['hooks']>): ReportSectio
   return { id: 'hooks', title: 'Hooks', tables: [{ caption: 'The result and last lines of each hook', isProse: true, columns, rows }] };
 }
 
-function buildChangesSection({ loans }: RunReport): ReportSection {
+function buildChangesSection(report: RunReport): ReportSection {
+  const { loans } = report;
   const left = loans.filter(({ returnedAtMs }) => returnedAtMs === undefined).length;
+  const describeOpenChange = (byHand = ''): ReportCell =>
+    isPausedForMaintenance(report)
+      ? [{ text: 'in place until undrain', as: 'soft' }]
+      : [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand, as: 'code' }];
   const rows = loans.map(({ what, takenAtMs, returnedAtMs, detail, byHand }): readonly ReportCell[] => [
     what,
     formatTimeOfDay(takenAtMs),
     returnedAtMs === undefined
-      ? [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand ?? '', as: 'code' }]
+      ? describeOpenChange(byHand)
       : `${formatTimeOfDay(returnedAtMs)}${detail === undefined ? '' : `, ${detail}`}`,
   ]);
   const summary =

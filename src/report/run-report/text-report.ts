@@ -1,7 +1,7 @@
 /** Formats the report of a run as plain text for a terminal or a file. */
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
-import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import {
   formatCompletedMachineCounts,
   formatPauseDetails,
@@ -14,6 +14,8 @@ import {
   buildReportSections,
   buildReportStepsTable,
   buildUrgentReportSections,
+  formatReportHeadline,
+  getReportTone,
   type ReportCell,
   type ReportSection,
   type ReportTable,
@@ -24,21 +26,21 @@ import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
 export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
   const colourize = createColourizer(colour);
-  const colourName = report.phase === 'finished' && report.incomplete !== true ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
-  const { paused, down } = report;
+  const colourName = ({ good: 'green', warn: 'yellow', bad: 'red' } as const)[getReportTone(report)];
+  const { paused, down, drained } = report;
   const parts: readonly Omit<ReportSection, 'id'>[] = [
     ...buildUrgentReportSections(report),
     ...buildReportSections(report),
     { title: 'Steps', tables: [buildReportStepsTable(report)] },
   ];
   return [
-    ...wrapWithIndent('', `${report.cluster}: ${capitalizeSentence(report.headline)}`, width).map((line) => colourize(colourName, line)),
+    ...wrapWithIndent('', `${report.cluster}: ${formatReportHeadline(report)}`, width).map((line) => colourize(colourName, line)),
     ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
     ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
     ...(paused === undefined
       ? []
-      : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
+      : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width, drained))),
     ...parts.flatMap(({ title, tables, note = '' }) =>
       formatTitledBlock(colourize('bold', title), [
         ...tables.flatMap((table) => formatReportTable(table, width)),
@@ -49,10 +51,10 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
   ].join('\n');
 }
 
-function formatTotals({ totals, nodes }: RunReport): string {
+function formatTotals({ totals, nodes, manualNode }: RunReport): string {
   const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, loansOut } = totals;
   return [
-    formatCompletedMachineCounts(nodes),
+    manualNode === undefined ? formatCompletedMachineCounts(nodes) : `manual maintenance of ${manualNode}`,
     ...(packages === 0 ? [] : [`${pluralize(packages, 'package')} installed${security === 0 ? '' : `, ${security} of them security`}`]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(guestsMoved + guestsInterrupted === 0 ? [] : [`${pluralize(guestsMoved, 'guest')} moved, ${guestsInterrupted} interrupted`]),

@@ -81,11 +81,14 @@ export function findRunDelays(
   earlierRuns: readonly RunState[],
 ): readonly RunDelay[] {
   return [
-    ...spans.pauses.map((pause) => ({
-      what: `the run was paused [${pause.code}]`,
-      why: pause.what,
-      ms: (pause.endedAtMs ?? state.lastAtMs) - pause.startedAtMs,
-    })),
+    // The time of a manual maintenance is not lost, because it is what a drain run is for.
+    ...spans.pauses
+      .filter(({ code }) => code !== 'node.drained')
+      .map((pause) => ({
+        what: `the run was paused [${pause.code}]`,
+        why: pause.what,
+        ms: (pause.endedAtMs ?? state.lastAtMs) - pause.startedAtMs,
+      })),
     ...spans.orphaned.map((orphan) => ({
       what: interruptedLabel,
       why: 'the proxroll process ended unexpectedly (it crashed, was killed or lost power)',

@@ -13,6 +13,8 @@ import { chooseNodeOrMachineLabel, getMachineResult, formatStepName } from './re
 import { getRunStatusColour } from './status.ts';
 import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
+import { formatDrainOutcome } from './drain-status.ts';
 
 export interface LiveViewScreenSize {
   readonly columns: number;
@@ -92,11 +94,13 @@ function formatOverview(
 function formatHeader(state: RunState, nowMs: number, width: number, colourize: TextColourizer): string {
   const isStopped = state.phase !== 'running';
   const colourName = getRunStatusColour(state);
+  const isDrainOnTrack = state.phase === 'running' || isPausedForMaintenance(state);
+  const phase = (isDrainOnTrack ? formatDrainOutcome(state) : undefined) ?? state.phase;
   const took = formatElapsedAsStopwatch(getDurationExcludingPausesMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
   return colourize(
     colourName,
     truncateToWidth(
-      `${state.cluster}: ${state.cancelling === undefined || isRunOver(state) ? state.phase : 'being cancelled'}, ${took} (run ${state.run})`,
+      `${state.cluster}: ${state.cancelling === undefined || isRunOver(state) ? phase : 'being cancelled'}, ${took} (run ${state.run})`,
       width,
     ),
   );
@@ -126,7 +130,7 @@ function formatMachineTable(
   return [
     colourize('dim', line(title)),
     ...cells.map((cell, index) => {
-      const colourName = getStatusColour(shown[index]?.status);
+      const colourName = isPausedForMaintenance(state) ? 'yellow' : getStatusColour(shown[index]?.status);
       return colourName === undefined ? line(cell) : colourize(colourName, line(cell));
     }),
     ...(more === 0 ? [] : [colourize('dim', truncateToWidth(`and ${pluralize(more, 'more node')}`, width))]),

@@ -101,7 +101,7 @@ function getRowStatus(
   current: Step | undefined,
 ): MachineStatusRow['status'] {
   if (done?.hasOutdatedCeph === true && done.restartedCephDaemons === undefined) return isRunOver(state) ? 'left' : 'waiting';
-  if (done !== undefined) return wasMachineSkippedOrFailed(done) ? 'left' : 'done';
+  if (done !== undefined) return wasMachineSkippedOrFailed(done) && !wasReturnedToService(done, state) ? 'left' : 'done';
   if (state.phase === 'paused' && state.paused?.step !== undefined && state.steps.get(state.paused.step)?.step.node === node)
     return 'paused';
   if (current === undefined) return 'waiting';
@@ -118,6 +118,11 @@ export function wasMachineSkippedOrFailed(turn: Omit<MachinePatchOutcome, 'atMs'
   if (failed) return true;
   if (turn.ranUpdateCommand === true) return false;
   return packages + restartedCephDaemons === 0 && !rebooted && listRemainingMachineWork(turn).length > 0;
+}
+
+/** Returns true if the turn ended a node's manual maintenance. Such a turn installs nothing, which does not mean that it was skipped. */
+export function wasReturnedToService({ node, failed }: Omit<MachinePatchOutcome, 'atMs'>, { manualNode, drainedAtMs }: RunState): boolean {
+  return node === manualNode && drainedAtMs !== undefined && failed !== true;
 }
 
 function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefined {

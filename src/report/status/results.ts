@@ -11,9 +11,17 @@ import { formatDurationExcludingPauses } from '../../model/time/active-duration.
 import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { isRunOver, type MachinePatchOutcome, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
-import { buildMachineStatusRows, wasMachineSkippedOrFailed, type MachineStatusRow } from './machine-rows.ts';
+import { buildMachineStatusRows, wasMachineSkippedOrFailed, wasReturnedToService, type MachineStatusRow } from './machine-rows.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import {
+  formatDrainOutcome,
+  formatMaintenanceDuration,
+  formatMovedGuests,
+  formatSuspendedRunsNotice,
+  type DrainStatus,
+} from './drain-status.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -31,6 +39,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
     // The node has been patched, but its Ceph daemons are restarted only after all other nodes have been patched too.
     return status === 'waiting' ? { ...result, word: 'waiting' } : result;
   }
+  if (findDrainedNode(state)?.node === row.node) return { word: 'drained', what: '', remaining: [] };
   if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
   const word = isRunOver(state) ? 'stopped' : status === 'working' ? 'working' : 'paused';
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
@@ -40,6 +49,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
 /** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingMachineWork(done);
+  if (wasReturnedToService(done, state)) return { word: 'done', what: 'back in service', remaining };
   if (wasMachineSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
   return { word: 'done', what: describeAppliedChanges(done, state), remaining };
 }
@@ -155,6 +165,8 @@ export function countInstalledPackagesAndReboots({ steps, nodesDone }: RunState)
 
 /** Summarizes a run for the subject of a notification, for example `3 nodes patched` or `ct 111 (shop) failed, 2 nodes patched`. */
 export function formatRunOutcome(state: RunState): string {
+  const drainOutcome = formatDrainOutcome(state);
+  if (drainOutcome !== undefined && state.phase !== 'finished') return drainOutcome;
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
     case 'running':
@@ -170,7 +182,7 @@ export function formatRunOutcome(state: RunState): string {
       const others = (state.unhealthy ?? []).map(({ subject }) => subject).filter((subject) => !failed.includes(subject));
       const unhealthy =
         others.length === 0 ? [] : [`${others.length > 3 ? pluralize(others.length, 'machine') : formatList(others)} not healthy`];
-      const texts = [...failures, ...unhealthy, ...describeCompletedWork(rows, state)];
+      const texts = [...failures, ...unhealthy, ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome])];
       if (texts.length > 0) return texts.join(', ');
       const isAllUpToDate =
         (state.plan?.left ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
@@ -200,10 +212,18 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
 export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): string {
   const { phase, beganAtMs, lastAtMs, pauses, paused, cancelling } = state;
   if (cancelling !== undefined && !isRunOver(state)) return `being cancelled${cancelling.by === undefined ? '' : ` by ${cancelling.by}`}`;
+  if (state.manualNode !== undefined) return formatDrainHeadline(state);
   if (phase === 'running') return `running for ${formatDurationExcludingPauses(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;
   const took = formatDurationExcludingPauses(beganAtMs, lastAtMs, pauses);
   return phase === 'finished' ? `${formatRunOutcome(state)} in ${took}` : `${formatRunOutcome(state)}, after ${took}`;
+}
+
+function formatDrainHeadline(state: RunState): string {
+  const drained = findDrainedNode(state);
+  if (drained !== undefined) return `${drained.node} has been drained since ${formatDateTime(drained.sinceMs)}`;
+  const hasEndedMaintenance = state.phase === 'finished' && state.drainedAtMs !== undefined;
+  return `${formatRunOutcome(state)}${hasEndedMaintenance ? ` after ${formatMaintenanceDuration(state)}` : ''}`;
 }
 
 /** Names the machines that needed no changes, or returns an empty string if there are none. */
@@ -258,6 +278,7 @@ export function formatStepName(kind: string): string {
 
 export function formatPauseTitle({ code }: RecordedPause): string {
   if (code === 'asked') return 'Paused on request';
+  if (code === 'node.drained') return 'Drained for maintenance';
   return describePauseWaitCondition(code) === 'you'
     ? 'Your action is needed'
     : `The run is waiting for ${describePauseWaitCondition(code)}`;
@@ -267,16 +288,20 @@ export function formatPauseTitle({ code }: RecordedPause): string {
  * Lists the details of a pause as pairs of a label and a text.
  *
  * @param guestsDown - The guests that are stopped because of the run.
+ * @param drain - The drained node, if the run is waiting for `proxroll undrain`.
  */
 export function listPauseDetails(
   { what, code, step, atMs, seen, next, by, votes }: RecordedPause,
   guestsDown: readonly string[],
+  drain?: DrainStatus,
 ): readonly (readonly [name: string, text: string])[] {
   return [
     ['what', `${what} [${code}]`],
-    ...(step === undefined ? [] : [['step', formatStepTitle(step)] as const]),
+    ...(step === undefined || code === 'node.drained' ? [] : [['step', formatStepTitle(step)] as const]),
     ['since', `${formatDateTime(atMs)}${by === undefined ? '' : `, by ${by}`}`],
     ['seen', seen],
+    ...(drain === undefined || drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)] as const]),
+    ...(drain === undefined ? [] : [['timer', formatSuspendedRunsNotice(drain.node)] as const]),
     ['next', next],
     ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes)] as const]),
     // A paused run does not monitor the cluster, so the line includes a time: someone may have started the guests since then.
@@ -284,8 +309,13 @@ export function listPauseDetails(
   ];
 }
 
-export function formatPauseDetails(paused: RecordedPause, guestsDown: readonly string[], width: number): readonly string[] {
-  return listPauseDetails(paused, guestsDown).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
+export function formatPauseDetails(
+  paused: RecordedPause,
+  guestsDown: readonly string[],
+  width: number,
+  drain?: DrainStatus,
+): readonly string[] {
+  return listPauseDetails(paused, guestsDown, drain).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
 }
 
 export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes): string {

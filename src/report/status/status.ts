@@ -29,6 +29,9 @@ import {
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 import { summarizeCveResults } from '../../model/cves/run-results.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
+import { getDrainStatus } from './drain-status.ts';
 
 /**
  * Formats the status for the terminal. The text ends with a newline.
@@ -75,7 +78,8 @@ export function formatRunStatus(
       ),
     ),
     ...formatPauseBlock(state, width),
-    ...formatTemporaryChanges(state, width),
+    // The commands that undo the changes by hand would end the maintenance without any check. `proxroll loans` still lists them.
+    ...(isPausedForMaintenance(state) ? [] : formatTemporaryChanges(state, width)),
     '',
   ].join('\n');
 }
@@ -113,6 +117,7 @@ function formatClosingNotes(state: RunState, width: number): readonly string[] {
 
 export function getRunStatusColour(state: RunState): TerminalColour {
   if (state.phase === 'finished') return hasRunFailuresOrHealthProblems(state) ? 'red' : 'green';
+  if (isPausedForMaintenance(state)) return 'yellow';
   return state.phase === 'paused' ? 'red' : 'bold';
 }
 
@@ -147,7 +152,10 @@ function listMachineDetails(
 function formatPauseBlock(state: RunState, width: number): readonly string[] {
   const { phase, paused, cancelling } = state;
   if (phase !== 'paused' || paused === undefined || cancelling !== undefined) return [];
-  return formatTitledBlock(formatPauseTitle(paused), formatPauseDetails(paused, listGuestsStoppedByRun(state), width));
+  return formatTitledBlock(
+    formatPauseTitle(paused),
+    formatPauseDetails(paused, listGuestsStoppedByRun(state), width, getDrainStatus(state)),
+  );
 }
 
 /** systemctl does not truncate the status, so it is limited to about two lines of a terminal. */
@@ -184,6 +192,7 @@ export function buildRunStatusJson(state: RunState, nowMs?: number, earlierRuns:
     lastAtMs: state.lastAtMs,
     resumes: state.resumes,
     ...(state.phase === 'paused' && state.paused !== undefined ? { paused: state.paused } : {}),
+    ...omitUndefined({ manualNode: state.manualNode, drained: getDrainStatus(state) }),
     nodes: buildMachineStatusRows(state).map(({ step, steps, ...row }) => ({
       ...row,
       ...(step === undefined ? {} : { step: step.id }),

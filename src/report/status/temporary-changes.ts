@@ -74,7 +74,7 @@ function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, fr
 }
 
 /** Returns the node on which an HA-managed guest was last observed by a finished step. */
-function findLastHaLocation(vmid: number, { steps }: GuestMoveState): string | undefined {
+export function findLastHaLocation(vmid: number, { steps }: GuestMoveState): string | undefined {
   const observed = [...steps.values()].flatMap((step) =>
     step.status === 'done'
       ? (step.managed ?? []).filter((guest) => guest.vmid === vmid).map(({ on }) => ({ on, atMs: step.endedAtMs }))

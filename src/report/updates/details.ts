@@ -8,7 +8,7 @@ import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { formatDay, formatUpdateCounts } from './overview.ts';
+import { formatDay, formatDrainNote, formatUpdateCounts } from './overview.ts';
 
 const classLabels: Readonly<Record<UpdateClass, string>> = { security: 'yes', unclassified: 'not stated', other: 'no' };
 
@@ -43,7 +43,7 @@ export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: T
 }
 
 function listFacts({ row, counts, whyUnknown, needsRestart, isOutOfSupport }: AssessedRow): readonly (readonly [string, string])[] {
-  const { release, reading, skipReason, lastPatchedAtMs } = row;
+  const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const supportEndsOn = release?.supportEndsOn;
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
   const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
@@ -59,6 +59,7 @@ function listFacts({ row, counts, whyUnknown, needsRestart, isOutOfSupport }: As
     ['inspected', reading === undefined ? 'never' : formatDateTime(reading.readAtMs)],
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
     ['last patched', lastPatchedAtMs === undefined ? 'not by proxroll' : formatDateTime(lastPatchedAtMs)],
+    ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['next run', skipReason === undefined ? 'includes it' : `skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
     ['fix', skipReason?.fix ?? ''],

@@ -27,7 +27,7 @@ function buildSummary({ refreshedAtMs, guestListError }: Inventory, { status, to
 }
 
 function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boolean): object {
-  const { kind, name, title, node, vmid, enrolled, release, reading, lastPatchedAtMs, skipReason, cveFixes } = row;
+  const { kind, name, title, node, vmid, enrolled, release, reading, lastPatchedAtMs, drainedSinceMs, skipReason, cveFixes } = row;
   return {
     kind,
     name,
@@ -40,6 +40,7 @@ function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boo
     heldPackages: reading?.heldPackages,
     keptBack: reading?.keptBack,
     lastPatchedAtMs,
+    drainedSinceMs,
     skipReason,
     ...(withPackages ? { packages: reading?.updates, cveFixes } : {}),
   };

@@ -14,6 +14,7 @@ import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
+import { formatUndrainCommand } from '../status/drain-status.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(stored: QueryResult<Inventory>, nowMs: number, options: TextOutputOptions): string {
@@ -52,7 +53,7 @@ export function formatInventoryOverview(
 }
 
 function formatSummary(
-  { refreshedAtMs, guestListError }: Inventory,
+  { refreshedAtMs, guestListError, rows }: Inventory,
   { status, totals }: InventoryAssessment,
   nowMs: number,
   options: TextOutputOptions,
@@ -65,6 +66,7 @@ function formatSummary(
     ...(updates.pending === 0 ? [] : [`${unknown === 0 ? '' : 'at least '}${formatUpdateCounts(updates)}`]),
     ...countMachines(unknown, 'without current data'),
     ...countMachines(needRestart, 'waiting for a restart'),
+    ...rows.flatMap(({ name, drainedSinceMs }) => (drainedSinceMs === undefined ? [] : `${name} is drained`)),
     ...countMachines(skipped, 'that the next run will skip'),
     ...(guestListError === undefined ? [] : [guestListError]),
   ];
@@ -104,13 +106,14 @@ function formatCells({ row, status, counts, lastKnownCounts, dataAsOfMs }: Asses
 }
 
 function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnownCounts }: AssessedRow): readonly string[] {
-  const { release, reading, skipReason } = row;
+  const { release, reading, skipReason, drainedSinceMs } = row;
   const securitySinceMs = lastKnownCounts?.securitySinceMs;
   const leftOut = reading?.updates.filter(({ skippedByConfig }) => skippedByConfig).length ?? 0;
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
   const isSkipExplained = skipReason !== undefined && whyUnknown?.endsWith(skipReason.why) === true;
   return [
+    ...(drainedSinceMs === undefined ? [] : [formatDrainNote(row.name, drainedSinceMs)]),
     ...(isOutOfSupport ? [`support for ${release?.name} ended on ${release?.supportEndsOn}`] : []),
     ...(whyUnknown === undefined ? [] : [whyUnknown]),
     ...(securitySinceMs === undefined ? [] : [`security updates pending since ${formatDay(securitySinceMs)}`]),
@@ -121,8 +124,15 @@ function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnown
       reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),
     ),
     ...(leftOut === 0 ? [] : [`the "upgrade" setting excludes ${pluralize(leftOut, 'update')}`]),
-    ...(skipReason === undefined ? [] : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),
+    ...(skipReason === undefined || drainedSinceMs !== undefined
+      ? []
+      : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),
   ];
+}
+
+/** Says since when a node has been drained, and how to end that. */
+export function formatDrainNote(node: string, sinceMs: number): string {
+  return `drained since ${formatDateTime(sinceMs)}, and no run starts before: ${formatUndrainCommand(node)}`;
 }
 
 export function formatDay(ms: number): string {

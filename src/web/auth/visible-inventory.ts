@@ -27,7 +27,7 @@ function mayAuditRow({ kind, name, vmid }: InventoryRow, permissions: AccountPer
 }
 
 function redactRow(row: InventoryRow, permissions: AccountPermissions): InventoryRow {
-  const { kind, name, title, node, vmid, enrolled, release, reading, readError, lastPatchedAtMs, skipReason } = row;
+  const { kind, name, title, node, vmid, enrolled, release, reading, readError, lastPatchedAtMs, drainedSinceMs, skipReason } = row;
   return {
     kind,
     name,
@@ -39,6 +39,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       vmid,
       release,
       lastPatchedAtMs,
+      drainedSinceMs,
       reading: reading && redactReading(reading),
       readError: readError === undefined ? undefined : hiddenReason,
       skipReason: skipReason && { why: hiddenReason },

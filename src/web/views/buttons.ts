@@ -29,11 +29,13 @@ export interface Button {
 
 export const checkForUpdatesButton: Button = { action: 'look', label: 'Check for updates' };
 
-export function createCancelButton({ run, phase }: RunState): Button {
+export function createCancelButton({ run, phase, manualNode }: RunState): Button {
   const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
   const consequences = [
     `${when}Its temporary changes are undone, and guests move back.`,
-    'Machines that are already patched stay patched. The others are left unchanged.',
+    manualNode === undefined
+      ? 'Machines that are already patched stay patched. The others are left unchanged.'
+      : 'The node goes back into service without any further check.',
   ];
   return {
     action: 'cancel',

@@ -8,6 +8,7 @@ import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatTimeOfDay } from '../../report/terminal/time-format.ts';
 import type { ClusterMap, MappedGuest } from '../cluster-map.ts';
 import { renderSmall, type Tone } from './components.ts';
+import { findDrainedNode, isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 /** Beyond these limits, guests are drawn as dots, and only those that are moving or down keep their names. */
 const maxNamedGuestsPerNode = 12;
@@ -55,14 +56,11 @@ function isHighlighted({ state }: MappedGuest): boolean {
   return state !== 'running' && state !== 'stopped' && state !== 'away';
 }
 
-function describeNode(
-  row: MachineStatusRow | undefined,
-  isRebooting: boolean,
-  { paused, phase }: RunState,
-  isLive: boolean,
-): readonly [Tone, string] {
+function describeNode(row: MachineStatusRow | undefined, isRebooting: boolean, state: RunState, isLive: boolean): readonly [Tone, string] {
+  const { paused, phase } = state;
   if (isRebooting) return ['bad', isLive ? 'down for its reboot' : 'not back from its reboot'];
   if (row === undefined) return ['neutral', 'not in this run'];
+  if (findDrainedNode(state)?.node === row.node) return [isPausedForMaintenance(state) ? 'warn' : 'bad', 'drained'];
   const { status, step, done } = row;
   if (status === 'waiting') return ['neutral', 'waiting'];
   if (status === 'left') return ['warn', 'skipped'];

@@ -26,6 +26,7 @@ export const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
   stale: 'warn',
   'restart-needed': 'warn',
   updates: 'live',
+  drained: 'warn',
   skipped: 'neutral',
   'up-to-date': 'good',
   'not-enrolled': 'neutral',

@@ -124,13 +124,15 @@ function renderRow(assessed: AssessedRow, nowMs: number): SafeHtml {
     needsRestart === undefined ? unknown : needsRestart ? markup`<b class="warn">needed</b>` : markup`<span class="soft">no</span>`,
     renderAge(row.lastPatchedAtMs),
     renderAge(dataAsOfMs),
-    !row.enrolled
-      ? notApplicable
-      : row.skipReason === undefined
-        ? 'included'
-        : markup`<b class="warn">skipped</b> ${renderSmall(row.skipReason.why)}`,
+    renderNextRunCell(row),
   ];
   return markup`<tr><th scope="row"><a href="${getMachineDetailsPath(row)}">${row.name || row.title}</a> ${renderSmall(describeMachineKind(row))}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
+}
+
+function renderNextRunCell({ enrolled, skipReason, drainedSinceMs }: InventoryRow): SafeHtml | string {
+  if (!enrolled) return notApplicable;
+  if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
+  return skipReason === undefined ? 'included' : markup`<b class="warn">skipped</b> ${renderSmall(skipReason.why)}`;
 }
 
 /** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */

@@ -8,6 +8,7 @@ import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { formatAge, formatRoughDuration, renderBadge, renderHeading, renderNote, renderSmall, type Tone } from './components.ts';
 import { tonesByStatus } from './inventory-summary.ts';
 import { describeMachineKind } from './inventory-table.ts';
+import { formatDrainNote } from '../../report/updates/overview.ts';
 
 /** A kernel update can name hundreds of CVEs, so longer lists are collapsed. */
 const maxUnfoldedCves = 4;
@@ -35,7 +36,7 @@ function listFacts(
   isRestricted: boolean,
   nowMs: number,
 ): readonly (readonly [name: string, text: string])[] {
-  const { release, reading, skipReason, lastPatchedAtMs } = row;
+  const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const formatTime = (atMs: number) => `${formatDateTime(atMs)} (${formatAge(atMs, nowMs)})`;
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [[label, `${pluralize(names.length, 'package')}${isRestricted ? '' : `: ${names.join(', ')}`}`] as const];
@@ -58,6 +59,7 @@ function listFacts(
     ['Restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
     ['Last patched', lastPatchedAtMs === undefined ? 'no record' : formatTime(lastPatchedAtMs)],
     ['Data from', dataAsOfMs === undefined ? 'unknown' : formatTime(dataAsOfMs)],
+    ...(drainedSinceMs === undefined ? [] : [['Maintenance', formatDrainNote(row.name, drainedSinceMs)] as const]),
     ['Next run', skipped ?? (row.enrolled ? 'included' : 'not enrolled for patching')],
   ];
 }

@@ -5,6 +5,7 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 /** Longer sequences of machines with the same status are collapsed. */
 const maxUnfolded = 4;
@@ -47,6 +48,7 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
       : isLive
         ? getMachineResult(row, state).what
         : formatMachineResult(getMachineResult(row, state), row.tookMs);
+  if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.node}</b> drained${renderSteps(row, state)}</li>`;
   return markup`<li class="${row.status}"><b>${row.node}</b> ${text}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
 

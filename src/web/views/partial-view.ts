@@ -11,7 +11,7 @@ import { describePauseWaitCondition } from '../../model/run/pause.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
-import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
+import { buildMachineStatusRows, wasReturnedToService, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
@@ -25,6 +25,8 @@ import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory }
 import { createStartButton } from './plan-buttons.ts';
 import { isRunActive } from './run.ts';
 import { renderStartNotices } from './start-notices.ts';
+import { findDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
+import { formatUndrainCommand } from '../../report/status/drain-status.ts';
 
 const notice = markup`<p class="note neutral">You see only the nodes and guests that you may audit. Package names, logs, warnings and reasons
   require Sys.Audit on every node and VM.Audit on every guest.</p>`;
@@ -38,12 +40,23 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
     return { ...emptyHomeSections, now };
   }
   const isInterrupted = state.phase === 'running' && !isRunActive(state, data);
+  const drained = findDrainedNode(state);
   return {
     ...emptyHomeSections,
-    now: markup`<h1>${isInterrupted ? 'The run was interrupted' : describeRunPhase(state)}</h1>
-      ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`,
+    now:
+      drained === undefined
+        ? markup`<h1>${isInterrupted ? 'The run was interrupted' : describeRunPhase(state)}</h1>
+      ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`
+        : renderRestrictedDrainedNode(drained, viewer.permissions),
     machines: renderRunMachines(state, viewer.permissions),
   };
+}
+
+function renderRestrictedDrainedNode({ node, sinceMs }: DrainedNode, permissions: AccountPermissions): SafeHtml {
+  const isVisible = mayAuditNode(permissions, node);
+  return markup`<h1>${isVisible ? node : 'A node'} is drained for maintenance</h1>
+    <p class="soft">It has been drained since ${formatDateTime(sinceMs)}. Scheduled runs are suspended until it is back in service.</p>
+    ${isVisible ? markup`<p class="advice">When the work is done, an administrator runs <code>${formatUndrainCommand(node)}</code></p>` : emptyHtml}${notice}`;
 }
 
 export function renderRestrictedRunReport(state: RunState, { permissions }: WebUiUser): SafeHtml {
@@ -68,7 +81,9 @@ export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser,
 }
 
 /** Describes the phase of a run. It says "ended" rather than "succeeded", because machines that failed may be hidden from this account. */
-export function describeRunPhase({ phase, paused }: RunState): string {
+export function describeRunPhase(state: RunState): string {
+  const { phase, paused } = state;
+  if (findDrainedNode(state) !== undefined) return 'A node is drained for maintenance';
   if (phase === 'paused')
     return `The run is paused${paused === undefined || describePauseWaitCondition(paused.code) === 'you' ? '' : ' until the next window'}`;
   return { running: 'A run is in progress', finished: 'The run has ended', abandoned: 'The run was cancelled' }[phase];
@@ -82,7 +97,11 @@ function renderRunTimes({ beganAtMs, lastAtMs, phase, paused }: RunState): SafeH
 function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUiUser): SafeHtml {
   const { run, phase, paused, lastAtMs } = state;
   if (phase === 'running' && !isInterrupted)
-    return renderButtons(viewer, { action: 'pause', label: 'Pause', fields: { run } }, createCancelButton(state));
+    return renderButtons(
+      viewer,
+      state.manualNode === undefined ? { action: 'pause', label: 'Pause', fields: { run } } : undefined,
+      createCancelButton(state),
+    );
   const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
   const consequences = [
     'You do not have permission to see why the run paused. Resuming tells proxroll to continue despite that problem. If in doubt, ask an administrator.',
@@ -110,10 +129,13 @@ function renderList(title: string, lines: readonly Line[]): SafeHtml {
     <ol class="machines">${lines.map(({ name, text, status = '' }) => markup`<li class="${status}"><b>${name}</b> ${text}</li>`)}</ol>`;
 }
 
-function renderPlanMachines({ tracks, machines = [] }: Plan, permissions: AccountPermissions): SafeHtml {
+function renderPlanMachines({ tracks, machines = [], manualNode }: Plan, permissions: AccountPermissions): SafeHtml {
   const nodes = tracks
     .filter(({ node }) => mayAuditNode(permissions, node))
-    .map(({ node, set, rebootReasons }) => ({ name: node, text: `${countPackages(set)}${rebootReasons.length > 0 ? ', reboot' : ''}` }));
+    .map(({ node, set, rebootReasons }) => ({
+      name: node,
+      text: node === manualNode ? 'manual maintenance' : `${countPackages(set)}${rebootReasons.length > 0 ? ', reboot' : ''}`,
+    }));
   const moved = tracks
     .flatMap(({ guests, out = [] }) => [
       ...guests.map(({ vmid, title, way }) => ({ vmid, name: title, text: describeEvacuation(way) })),
@@ -151,7 +173,11 @@ function describeEvacuation(way: EvacuationMethod): string {
 
 function renderRunMachines(state: RunState, permissions: AccountPermissions): SafeHtml {
   const rows = buildMachineStatusRows(state);
-  const toLine = (row: MachineStatusRow): Line => ({ name: row.node, text: describeRow(row, state), status: row.status });
+  const toLine = (row: MachineStatusRow): Line => ({
+    name: row.node,
+    text: describeRow(row, state),
+    status: isPausedForMaintenance(state) ? 'working' : row.status,
+  });
   const plannedNodes = new Set(state.plan?.tracks.map(({ node }) => node));
   // Only rows that are known to be nodes are kept. Before the run has a plan, a row may also be a guest or an external machine, and must
   // not be mistaken for a node that was removed from the cluster.
@@ -166,10 +192,13 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
   return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listAffectedGuests(state, permissions), ...patched.map(toLine)])}`;
 }
 
-function describeRow({ status, step, done }: MachineStatusRow, state: RunState): string {
+function describeRow({ node, status, step, done }: MachineStatusRow, state: RunState): string {
   if (done?.failed === true) return 'failed';
+  if (findDrainedNode(state)?.node === node) return 'drained';
   if (done !== undefined) {
-    const result = `${pluralize(done.packages, 'package')} installed${done.rebooted ? ', restarted' : ''}`;
+    const result = wasReturnedToService(done, state)
+      ? 'back in service'
+      : `${pluralize(done.packages, 'package')} installed${done.rebooted ? ', restarted' : ''}`;
     return done.left.length === 0 ? result : `${result}; some work remains`;
   }
   if (status === 'waiting') return isRunOver(state) ? 'not started' : 'waiting';

@@ -18,6 +18,8 @@ import { renderHeading, renderTiles, type Tile } from './components.ts';
 import type { HomePageSections } from './home-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from './plan-buttons.ts';
+import { getDrainStatus } from '../../report/status/drain-status.ts';
+import { renderDrainedNode } from './drained-node.ts';
 
 /**
  * When the node that runs proxroll reboots, the proxroll service stops. The run still counts as active for this long, which gives
@@ -37,12 +39,15 @@ export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer
   const isBack = isOwnNodeBack(state, data);
   const map = cache('map', String(isBack), () => buildClusterMap(state, layout, isBack));
   const pause = state.phase === 'paused' ? state.paused : undefined;
+  const drain = getDrainStatus(state);
   return {
     now: isLive
       ? renderActiveRun(run, map, data, viewer)
       : pause === undefined
         ? renderInterruptedRun(run, map, viewer)
-        : renderPausedRun(run, pause, map, data, viewer),
+        : drain === undefined
+          ? renderPausedRun(run, pause, map, data, viewer)
+          : renderDrainedNode(state, drain, data.nowMs),
     cluster: cache('cluster', `${isLive} ${isBack}`, () => renderClusterMap(map, state, rows, isLive)),
     machines: cache('machines', '', () => renderMachineList(state, rows)),
     events: cache('events', '', () => renderEvents(run)),
@@ -77,7 +82,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
   const buttons =
     request?.wish === 'cancel'
       ? emptyHtml
-      : renderButtons(viewer, request === undefined ? pauseButton : undefined, createCancelButton(state));
+      : renderButtons(viewer, request === undefined && state.manualNode === undefined ? pauseButton : undefined, createCancelButton(state));
   const activity = isOwnNodeBack(state, data)
     ? `${state.node} is back from its reboot, and the run continues in a moment`
     : toSentence(formatCurrentRunActivity(state, nowMs), run);
@@ -192,6 +197,8 @@ function describeOrigin({ cluster, beganAtMs, by }: RunState): string {
 
 function formatProgress({ state, rows }: DisplayedRun): string {
   if (state.plan === undefined || rows.length === 0) return 'Checking the cluster';
+  if (state.manualNode !== undefined)
+    return state.drainedAtMs === undefined ? `Draining ${state.manualNode}` : `Returning ${state.manualNode} to service`;
   return `${rows.filter(({ status }) => status === 'done').length} of ${pluralize(rows.length, chooseNodeOrMachineLabel(rows))} done`;
 }
 

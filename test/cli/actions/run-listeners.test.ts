@@ -90,7 +90,7 @@ test('notifies of a pause within a minute, even while an undo is stuck', async (
 
 test('notifies receivers of failed starts that the timer found a paused run, and why it is paused', () => {
   const { outward, told } = reporting();
-  outward.onOperatorNeeded(toRunState(untilPaused));
+  outward.onOperatorNeeded(toRunState(untilPaused), 'timer-start');
   const [message] = told;
   assert.equal(message?.kind, 'blocked');
   assert.equal(formatNotificationSubject(message), 'not started: the last run is paused (homelab)');

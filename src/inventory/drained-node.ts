@@ -1,0 +1,17 @@
+/** Explains in the inventory what `proxroll drain` has done to a node and its guests. */
+import type { RunState } from '../engine/journal/run-state.ts';
+import { findDrainedNode } from '../engine/journal/drained-node.ts';
+import type { InventoryRow } from '../model/inventory/inventory.ts';
+
+/** Marks the row of the drained node. If that node or a guest that was shut down for it cannot be read, the reason names the drain. */
+export function addDrainToRow(row: InventoryRow, run: RunState | undefined): InventoryRow {
+  const drained = run && findDrainedNode(run);
+  if (run === undefined || drained === undefined) return row;
+  const explain = (cause: string) => (row.readError === undefined ? {} : { readError: `${cause}; ${row.readError}` });
+  if (row.kind === 'node')
+    return row.name === drained.node ? { ...row, drainedSinceMs: drained.sinceMs, ...explain('it is drained for maintenance') } : row;
+  const wasShutDown = run.loans.some(
+    (change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped') && change.vmid === row.vmid,
+  );
+  return wasShutDown ? { ...row, ...explain(`it was shut down for the maintenance of ${drained.node}`) } : row;
+}

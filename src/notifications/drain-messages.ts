@@ -1,0 +1,60 @@
+/** Builds the notifications about a node that `proxroll drain` has emptied. */
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { NotificationMessage } from '../model/notifications/message.ts';
+import { formatDuration } from '../model/text/format.ts';
+import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
+import { formatMovedGuests, formatSuspendedRunsNotice, formatUndrainCommand, type DrainStatus } from '../report/status/drain-status.ts';
+import { formatRunOutcome } from '../report/status/results.ts';
+import { capitalizeSentence } from '../report/terminal/text-layout.ts';
+import { formatDateTime } from '../report/terminal/time-format.ts';
+import { getNotificationRunFields, toNotificationFacts, type NameValuePair } from './message-facts.ts';
+import type { ReminderOccasion } from './run-listener.ts';
+
+/** Builds the notification that the node is empty and safe to work on. */
+export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus, atMs: number): NotificationMessage {
+  return {
+    ...getNotificationRunFields(state, atMs),
+    kind: 'paused',
+    severity: 'info',
+    outcome: formatRunOutcome(state),
+    text: `${capitalizeSentence(formatSuspendedRunsNotice(drain.node))}.`,
+    code: 'node.drained',
+    facts: toNotificationFacts(['seen', state.paused?.seen ?? ''], ...listMovedGuestFacts(drain), buildNextStepFact(state, drain)),
+  };
+}
+
+/** Builds the reminder that a node is still drained. If the timer has just tried to start a run, the reminder says why none started. */
+export function buildDrainReminderNotification(
+  state: RunState,
+  drain: DrainStatus,
+  occasion: ReminderOccasion,
+  atMs: number,
+): NotificationMessage {
+  const { node, sinceMs, shutDownGuests } = drain;
+  const problem = isPausedForMaintenance(state) ? undefined : state.paused;
+  const shutDown = formatTruncatedList(shutDownGuests.map(({ title }) => title));
+  return {
+    ...getNotificationRunFields(state, atMs),
+    kind: occasion === 'timer-start' ? 'blocked' : 'paused',
+    severity: problem === undefined ? 'warning' : 'error',
+    outcome: occasion === 'timer-start' ? `not started: ${node} is drained` : `${node} is still drained`,
+    text: `${node} has been drained for ${formatDuration(atMs - sinceMs)}, since ${formatDateTime(sinceMs)}. ${capitalizeSentence(formatSuspendedRunsNotice(node))}.`,
+    code: problem?.code ?? 'node.drained',
+    facts: toNotificationFacts(
+      ...(problem === undefined ? [] : [['problem', `${problem.what}; ${problem.seen}`] as const]),
+      ...listMovedGuestFacts(drain),
+      ...(shutDown === '' ? [] : [['shut down', shutDown] as const]),
+      buildNextStepFact(state, drain),
+    ),
+  };
+}
+
+function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {
+  return drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)]];
+}
+
+function buildNextStepFact(state: RunState, { node }: DrainStatus): NameValuePair {
+  const advice = isPausedForMaintenance(state) ? undefined : state.paused?.next;
+  return ['next', advice ?? `when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`];
+}
