@@ -10,7 +10,7 @@ import { failingPackagesFile } from '../packages/repository.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { runSuggestedRepair, resumeUntilFinished, startService, readProxrollStatus } from '../operator/resume.ts';
-import { matchStepStarted, readRunJournals, waitForJournalEvent } from '../verification/journal.ts';
+import { matchStepStarted, readLatestJournalEntries, readRunJournals, waitForJournalEvent } from '../verification/journal.ts';
 import { verifyFinalState } from './final-state.ts';
 import { writeProxrollConfig, createClusterFixture, runOnOwnNode, logWithElapsedTime } from './fixture.ts';
 import { gatherAndPrintEvidence } from './print-evidence.ts';
@@ -46,7 +46,7 @@ export async function proveBadInput(plan: FaultProofOptions): Promise<readonly V
 
 async function verifyInvalidConfig(fixture: ClusterFixture): Promise<readonly Verdict[]> {
   const { cluster } = fixture;
-  await writeProxrollConfig(fixture, ['excluded_nodes: [pve2.example.org]', 'drian: auto', 'deadlines:', '  reboot: soon']);
+  await writeProxrollConfig(fixture, ['excluded_nodes: [10.99.0.12]', 'drian: auto', 'deadlines:', '  reboot: soon']);
   const checked = await captureAsOperator(cluster, 'proxroll config check');
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   const status = await waitForServiceExitCode(fixture);
@@ -142,6 +142,8 @@ async function verifyManualPause(fixture: ClusterFixture): Promise<readonly Verd
   await pollUntil('the service to end', 60_000, async () => ((await isActive(fixture)) ? undefined : true));
   await runAsOperator(cluster, 'proxroll status');
   const { phase, paused } = await readProxrollStatus(cluster);
+  const entries = await readLatestJournalEntries(carrier);
+  const lastStep = entries.flatMap(({ event: each }) => (each.type === 'step.started' ? [each.step] : [])).at(-1) ?? 'none';
   logWithElapsedTime(fixture, 'resumed by hand');
   // This command returns when the run pauses again at the failing package.
   const resumed = await captureAsOperator(cluster, 'proxroll resume');
@@ -149,7 +151,8 @@ async function verifyManualPause(fixture: ClusterFixture): Promise<readonly Verd
     createVerdict('proxroll pause: the run pauses as asked, after the step in flight', [
       ...findWrongExitCode(asked, 0),
       ...(phase === 'paused' && paused?.code === 'asked' ? [] : [`${phase} ${paused?.code ?? ''}`]),
-      ...(event.type === 'run.paused' && event.seen.includes('pve/pve3/') ? [] : [JSON.stringify(event)]),
+      ...(lastStep.startsWith('pve/pve3/') ? [] : [`the last step was ${lastStep}`]),
+      ...(event.type === 'run.paused' && event.seen.includes('pve3') ? [] : [JSON.stringify(event)]),
     ]),
     createVerdict('proxroll resume: follows the run and ends with the exit code for a pause', findWrongExitCode(resumed, 4)),
   ];
