@@ -78,7 +78,21 @@ function alterHttpRequests(alter: (request: HttpRequest) => HttpRequest): (real:
   return (real) => ({ ...real, http: { send: (request) => real.http.send(alter(request)) } });
 }
 
+/** Every node appears to run Proxmox VE 9, as if one node's version were taken for that of the whole cluster. */
+function hideOlderRelease(real: Ports): Ports {
+  const disguise = (result: CommandResult) => ({ ...result, stdout: result.stdout.replaceAll('8.4.9', '9.0.10') });
+  const run: Shell['run'] = async (host, command) => disguise(await real.shell.run(host, command));
+  const runAll: Shell['runAll'] = async (host, commands) => (await real.shell.runAll(host, commands)).map(disguise);
+  return { ...real, shell: { ...real.shell, run, runAll } };
+}
+
 export const plantedBugs: readonly PlantedBug[] = [
+  {
+    invariant: 33,
+    bug: 'a node on an older release is taken for a suitable migration target',
+    scenario: `${threeNodeScenario}own-node: pve1\nonly: [pve2]\nnodes: { pve3: { pve: 8, memory: 256GiB } }`,
+    ports: hideOlderRelease,
+  },
   {
     invariant: 32,
     bug: 'a silence counts as ended although it was never deleted',

@@ -51,7 +51,8 @@ export class SimNode {
   enabledServices: readonly string[] = defaultDebianServices;
   readonly address: string;
   readonly votes: number;
-  readonly pve: PveMajor;
+  /** The release of the installed packages. It changes if the administrator upgrades the node. */
+  pve: PveMajor;
   readonly memoryBytes: number;
   readonly otherMemoryBytes: number;
   readonly cpus: number;

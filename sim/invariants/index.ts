@@ -33,6 +33,7 @@ import {
 } from './nodes.ts';
 import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
 import { checkNoSilenceLeft } from './silences.ts';
+import { checkNoMoveToOlderRelease } from './releases.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -74,6 +75,7 @@ export const invariants: readonly Invariant[] = [
   { number: 30, name: 'every "before" hook that started gets its "after" hook', findViolation: checkAfterHooksRan },
   { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
+  { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
 ];
 
 /** Returns one line for each invariant that was broken. */

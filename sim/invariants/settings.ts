@@ -183,7 +183,7 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
   // After a failed trial, the operator may have switched to a normal boot.
   if (config.new_kernel === 'boot' || journal.some(({ event }) => event.type === 'run.paused' && event.code === 'trial.failed'))
     return undefined;
-  const ran = new Map(world.nodes.map((node) => [node.name, new Set([node.spec.kernel ?? defaultKernelByPveMajor[node.pve]])]));
+  const ran = new Map(world.nodes.map((node) => [node.name, new Set([node.spec.kernel ?? defaultKernelByPveMajor[node.spec.pve ?? 9]])]));
   for (const { event, index } of facts) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node) && supportsBootOnce(world.node(event.node))) {
       const proven = ran.get(event.node)?.has(event.fallback) === true;

@@ -124,7 +124,7 @@ export function toSimPendingPackage(spec: PackageSpec, installed: ReadonlyMap<st
   };
 }
 
-function buildInstalledPackages(pve: PveMajor, kernels: readonly string[]): Record<string, string> {
+export function buildInstalledPackages(pve: PveMajor, kernels: readonly string[]): Record<string, string> {
   const common = pve === 8 ? bookwormPackages : trixiePackages;
   return { ...common, ...Object.fromEntries(kernels.map((kernel) => [`proxmox-kernel-${kernel}-signed`, kernel.replace(/-pve$/, '')])) };
 }

@@ -9,6 +9,7 @@ import { cephFaultSyntax } from '../faults/ceph.ts';
 import { guestFaultSyntax } from '../faults/guest.ts';
 import { nodeFaultSyntax } from '../faults/node.ts';
 import { operatorFaultSyntax } from '../faults/operator.ts';
+import { releaseFaultSyntax } from '../faults/release.ts';
 import type { FaultSyntax } from '../faults/syntax.ts';
 import { parseActionTrigger, formatTriggerExamples } from './action-trigger.ts';
 
@@ -48,6 +49,7 @@ const syntaxGroups = [
   aptFaultSyntax,
   guestFaultSyntax,
   operatorFaultSyntax,
+  releaseFaultSyntax,
   callFaultSyntax,
   cephFaultSyntax,
   alertmanagerFaultSyntax,

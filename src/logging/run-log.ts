@@ -122,6 +122,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'loan.taken':
       return info(`temporary: ${getTemporaryChangeLabel(event.loan)}`);
     case 'loan.returned':
+      if (event.staysOn !== undefined && 'title' in event.loan)
+        return info(`${event.loan.title}: stays on ${event.staysOn}${formatDetailInParentheses(event.detail)}`);
       return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetailInParentheses(event.detail)}`);
     case 'hook.started':
       return info(`${formatHookTitle(event)}: started${event.outcome === undefined ? '' : ` (outcome: ${event.outcome})`}`);

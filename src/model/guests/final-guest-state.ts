@@ -24,6 +24,8 @@ export interface GuestInUnexpectedState {
   readonly stopped?: true;
   /** True if the HA manager chose the guest's node, in which case the administrator does not need to act. */
   readonly placedByHa?: true;
+  /** True if the guest cannot return because its planned node runs an older release. That is intended, so it is not a problem. */
+  readonly onNewerRelease?: true;
   readonly why: string;
 }
 
@@ -33,8 +35,8 @@ export interface GuestInUnexpectedState {
  */
 const legacyPlacedByHaReason = 'the HA manager has it there';
 
-function isPlacedByHa({ placedByHa, why }: GuestInUnexpectedState): boolean {
-  return placedByHa ?? why === legacyPlacedByHaReason;
+function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpectedState): boolean {
+  return onNewerRelease ?? placedByHa ?? why === legacyPlacedByHaReason;
 }
 
 /**
@@ -45,7 +47,7 @@ export function listPostRunGuestProblems(
   changes: readonly TemporaryChange[],
 ): readonly string[] {
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
-  const displaced = elsewhere.filter((guest) => !reportedVmids.has(guest.vmid) && !isPlacedByHa(guest));
+  const displaced = elsewhere.filter((guest) => !reportedVmids.has(guest.vmid) && !needsNoAction(guest));
   return [
     ...displaced.map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`),
     ...silent.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
@@ -58,11 +60,11 @@ export function formatUnreachableNode(why: string): string {
   return `it does not answer any more (${why})`;
 }
 
-/** Lists informational notes about guests after a run: guests that the HA manager placed elsewhere, and VMs that still run the old QEMU. */
+/** Lists informational notes about guests after a run: guests that are elsewhere for a good reason, and VMs that still run the old QEMU. */
 export function listPostRunGuestNotices({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
-  const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`);
+  const displaced = elsewhere.filter(needsNoAction).map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
-  return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
+  return [...displaced, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }
 
 /** Describes where a guest is and why it is not where or how the plan expected it. */

@@ -2,9 +2,10 @@
  * Keeps guests from moving to an older major release of Proxmox VE, which supports migration only to the same or a newer one. The HA
  * manager does not know this rule, so its moves are predicted here too.
  */
-import { getNodeOrThrow, type ClusterState, type HaServiceFacts } from '../cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../cluster/cluster-state.ts';
 import type { NodeFacts } from '../cluster/node.ts';
 import { getPveRelease, hasMixedPveReleases, isAwaitingReleaseReboot } from '../cluster/pve-release.ts';
+import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaTargetNodes } from './ha-rules.ts';
 
@@ -39,27 +40,54 @@ export function listHaTargetsOnWrongRelease(guest: GuestFacts, cluster: ClusterS
 
 export interface HaFailback {
   readonly guest: GuestFacts;
-  /** The node that the guest is on, or is migrating to. */
+  /** The node that the guest is on, is migrating to, or may be about to migrate to. */
   readonly from: string;
 }
 
-/** Lists the guests that the HA manager would move to `node` once its maintenance ends, although the releases of the nodes forbid that. */
-export function listForbiddenHaFailbacks(node: string, cluster: ClusterState): readonly HaFailback[] {
+export interface NodeInMaintenance {
+  readonly node: string;
+  /** The node's release when the maintenance began. It is used while the node cannot be queried, because a release never goes down. */
+  readonly lastKnownRelease?: number | undefined;
+  /** True if the HA manager may not have seen the request for maintenance yet. */
+  readonly isRequestQueued?: boolean;
+}
+
+/** Returns whether the releases of the nodes would forbid a move from any other node to the node in maintenance. */
+export function mayHaFailbackBeForbidden(maintenance: NodeInMaintenance, cluster: ClusterState): boolean {
+  return listForbiddenSources(maintenance, cluster).size > 0;
+}
+
+function listForbiddenSources({ node, lastKnownRelease }: NodeInMaintenance, cluster: ClusterState): ReadonlySet<string> {
+  const target = getNodeOrThrow(cluster, node);
+  const isForbidden = (source: NodeFacts): boolean => {
+    if (!getPveRelease(target).known && lastKnownRelease !== undefined) return valueOrDefault(getPveRelease(source), 0) > lastKnownRelease;
+    return (hasMixedPveReleases(cluster) || isAwaitingReleaseReboot(target)) && findReleaseObstacles(source, target).length > 0;
+  };
+  return new Set(cluster.nodes.flatMap((source) => (source !== target && isForbidden(source) ? [source.name] : [])));
+}
+
+/** Lists the guests that the HA manager would move to the node once its maintenance ends, although the releases forbid that. */
+export function listForbiddenHaFailbacks(maintenance: NodeInMaintenance, cluster: ClusterState): readonly HaFailback[] {
+  const { node, isRequestQueued = false } = maintenance;
   const { ha, guests } = cluster;
   if (!ha.known || ha.value.kind !== 'used' || !guests.known) return [];
   const haNode = ha.value.nodes[node];
-  const target = getNodeOrThrow(cluster, node);
-  if (haNode === undefined || !(hasMixedPveReleases(cluster) || isAwaitingReleaseReboot(target))) return [];
+  const sources = listForbiddenSources(maintenance, cluster);
+  if (haNode === undefined || sources.size === 0) return [];
   const nodes = { ...ha.value.nodes, [node]: { ...haNode, state: 'online' } };
   const afterMaintenance = { ...cluster, ha: { ...ha, value: { ...ha.value, nodes } } };
   const services = new Map(ha.value.services.map((service) => [service.sid, service]));
+  const isBeingEmptied = isRequestQueued || haNode.maintenanceRequested;
   return guests.value.flatMap((guest) => {
     const service = services.get(getHaServiceId(guest));
     if (service?.requested !== 'started' || service.failback === false) return [];
-    const from = service.target ?? service.node;
-    const source = cluster.nodes.find(({ name }) => name === from);
-    if (source === undefined || from === node || findReleaseObstacles(source, target).length === 0) return [];
-    return isDrawnToNode(service, node, getHaNodePriorities(guest, afterMaintenance)) ? [{ guest, from }] : [];
+    const location = service.target ?? service.node;
+    // A guest that is still on the node may leave before the HA manager learns that the maintenance is over, and would then come back.
+    const mayStillLeave = location === node && isBeingEmptied;
+    const from = (mayStillLeave ? listHaTargetNodes(guest, cluster) : [location]).find((name) => sources.has(name));
+    if (from === undefined) return [];
+    const hasLeftNode = mayStillLeave || service.maintenanceNode === node;
+    return isDrawnToNode(node, from, hasLeftNode, getHaNodePriorities(guest, afterMaintenance)) ? [{ guest, from }] : [];
   });
 }
 
@@ -67,9 +95,16 @@ export function listForbiddenHaFailbacks(node: string, cluster: ClusterState): r
  * A service moves to a node of the highest priority if it left that node for maintenance, or if its current node has a lower priority
  * (`select_service_node` in PVE::HA::Manager).
  */
-function isDrawnToNode(service: HaServiceFacts, node: string, priorities: Readonly<Record<string, number>>): boolean {
+function isDrawnToNode(node: string, from: string, hasLeftNode: boolean, priorities: Readonly<Record<string, number>>): boolean {
   const highest = Math.max(...Object.values(priorities));
-  return priorities[node] === highest && (service.maintenanceNode === node || priorities[service.target ?? service.node] !== highest);
+  return priorities[node] === highest && (hasLeftNode || priorities[from] !== highest);
+}
+
+/** Explains why a guest on `node` does not return to `home`, or returns `undefined` if their releases are not the reason. */
+export function describeStayOnNewerRelease(node: string, home: string, cluster: Pick<ClusterState, 'nodes'>): string | undefined {
+  return isOnNewerRelease(node, home, cluster)
+    ? `${home} runs an older release of Proxmox VE, so the guest cannot migrate back`
+    : undefined;
 }
 
 /** Returns the commands that make the HA manager leave these guests alone. The guests keep running. */

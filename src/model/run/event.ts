@@ -108,6 +108,8 @@ export type RunEvent =
       readonly detail?: string;
       readonly gone?: true;
       readonly rebootCalledOff?: true;
+      /** Set if the move of a guest became permanent instead of being reverted, because this node runs a newer release. */
+      readonly staysOn?: string;
     }
   /**
    * Records which health checks each guest passed before it was restarted. `turn` is the name of the node or other machine that is being

@@ -89,10 +89,26 @@ for (const [title, home, haService, rules, from] of failbacks)
     const state = { ...ha([haService], { pve1: { state: 'maintenance' }, pve2: {}, pve3: {} }), rules: knownValue(rules) };
     const cluster = clusterState({ nodes: [home, node('pve2'), on8('pve3')], guests: [managed(haService.node)], ha: knownValue(state) });
     assert.deepEqual(
-      listForbiddenHaFailbacks('pve1', cluster).map((failback) => failback.from),
+      listForbiddenHaFailbacks({ node: 'pve1' }, cluster).map((failback) => failback.from),
       from,
     );
   });
+
+test('HA failback: counts a guest that may still leave while the maintenance is requested', () => {
+  const list = (maintenanceRequested: boolean, isRequestQueued: boolean) => {
+    const state = ha([service('vm:101', 'pve1')], { pve1: { maintenanceRequested }, pve2: {}, pve3: {} });
+    const cluster = clusterState({ nodes: [on8('pve1'), on8('pve2'), node('pve3')], guests: [managed('pve1')], ha: knownValue(state) });
+    return listForbiddenHaFailbacks({ node: 'pve1', isRequestQueued }, cluster).map(({ from }) => from);
+  };
+  assert.deepEqual([list(true, false), list(false, true), list(false, false)], [['pve3'], ['pve3'], []]);
+});
+
+test('HA failback: goes by the last known release of a node that cannot be queried', () => {
+  const state = ha([service('vm:101', 'pve2', away)], { pve1: { state: 'maintenance' }, pve2: {} });
+  const cluster = clusterState({ nodes: [unknown('pve1'), node('pve2')], guests: [managed('pve2')], ha: knownValue(state) });
+  const count = (lastKnownRelease: number) => listForbiddenHaFailbacks({ node: 'pve1', lastKnownRelease }, cluster).length;
+  assert.deepEqual([count(8), count(9)], [1, 0]);
+});
 
 test('suspends HA for one or several guests with one command line', () => {
   assert.equal(formatHaIgnoreCommands([guest(101)]), 'ha-manager set vm:101 --state ignored');

@@ -53,8 +53,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   versions: {
     means: 'The nodes run different major releases of Proxmox VE, or a release older than 8.',
-    fix: 'Finish the upgrade to the new release first.',
-    more: 'Different versions within the same major release are reported, but do not block the run.',
+    fix: 'Finish the upgrade to the new release first. `proxroll check --release 9` lists the remaining steps.',
+    more: 'Different versions within the same major release are reported, but do not block the run. `proxroll drain` also works while major releases differ, and never migrates a guest to an older one.',
   },
   clocks: {
     means: 'The clocks of two nodes differ by more than `limits.clock_offset_ms`. The HA manager and Ceph need synchronised clocks.',

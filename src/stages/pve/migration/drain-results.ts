@@ -1,5 +1,6 @@
 /** Handles the result of each guest operation during a drain. */
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
+import { isOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
@@ -47,7 +48,11 @@ export async function handleDrainMoveFailure(
     const canRetry = !begun && failures < context.runtime.config.attempts.guest;
     // The run does not pause yet if the start can be retried, or if the guest can be moved back to the node where it last ran.
     if (canRetry || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
-    const remedy = `start it manually on ${from}${await formatGuestLogHint(vmid, context)}`;
+    const isStuckOnNewerRelease = change !== undefined && isOnNewerRelease(from, change.home, context.getClusterState());
+    const alternative = isStuckOnNewerRelease
+      ? `, or move it back to ${change.home} yourself (proxroll never migrates a guest to an older release)`
+      : '';
+    const remedy = `start it manually on ${from}${alternative}${await formatGuestLogHint(vmid, context)}`;
     throw new PauseError('guest.lost', {
       what: `${title} was shut down for a move and now fails to start`,
       seen: `${from}: ${why}`,

@@ -5,6 +5,7 @@ import { haResourcesQuery, requestHaServiceMigration, requestHaServiceStateChang
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatGuestTitle, mayGuestBeRunning, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaNodePriorities } from '../../../model/guests/ha-rules.ts';
+import { findReleaseObstacles, isOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -66,6 +67,7 @@ export async function recordStrandedHaGuests(
   for (const guest of guests) {
     if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestTemporaryChange(guest.vmid, context) !== undefined)
       continue;
+    if (isOnNewerRelease(guest.node, node, cluster)) continue;
     // Guests on offline nodes are skipped, because their reported status may be minutes old.
     if (!mayGuestBeRunning(guest) || !getNodeOrThrow(cluster, guest.node).online) continue;
     const { vmid, kind } = guest;
@@ -124,6 +126,8 @@ export async function requestHaMoveToOriginalNode(
     return;
   }
   record.haMoveRequestedAtMs = now;
+  // The HA manager would carry out a move to any release. A withheld request counts as a failed attempt, and its reason is reported above.
+  if (findReleaseObstacles(getNodeOrThrow(cluster, guest.node), getNodeOrThrow(cluster, change.home)).length > 0) return;
   await requestHaServiceMigration(getLocalShell(context), sid, change.home);
 }
 

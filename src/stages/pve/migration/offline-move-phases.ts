@@ -7,6 +7,7 @@ import type { GuestOperation } from '../../../model/run/event.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { findReleaseObstacles } from '../../../model/guests/release-obstacles.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
@@ -74,7 +75,7 @@ export function causedGuestDowntime({ how, end, down }: GuestMove): boolean {
   return down === true || how === 'halt' || how === 'offline-migration' || (how === 'restart-migration' && end === 'stayed');
 }
 
-/** Returns the node to which a guest that failed to start should go back, provided that this node is online. */
+/** Returns the node to which a guest that failed to start should go back, provided that it is online and its release allows that. */
 export function findOnlineFallbackNode(
   vmid: number,
   node: string,
@@ -82,7 +83,9 @@ export function findOnlineFallbackNode(
   { state, runtime: observed }: RunContext,
 ): string | undefined {
   const fallbackNode = findFallbackNodeAfterFailedStart(listMovesOfGuest(state(), vmid), node, observed.config.attempts.guest);
-  return fallbackNode !== undefined && getNodeOrThrow(cluster, fallbackNode).online ? fallbackNode : undefined;
+  if (fallbackNode === undefined) return undefined;
+  const target = getNodeOrThrow(cluster, fallbackNode);
+  return target.online && findReleaseObstacles(getNodeOrThrow(cluster, node), target).length === 0 ? fallbackNode : undefined;
 }
 
 /** The operations that take a guest off its node and so begin a new move. Any other operation is a later phase of the same move. */

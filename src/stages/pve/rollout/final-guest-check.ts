@@ -4,6 +4,8 @@ import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
 import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestInUnexpectedState, PostRunGuestCheck } from '../../../model/guests/final-guest-state.ts';
+import { describeStayOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
@@ -61,7 +63,9 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);
     const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
-      elsewhere: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests),
+      elsewhere: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests).map((guest) =>
+        explainStayOnNewerRelease(guest, cluster),
+      ),
       oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
       ),
@@ -74,6 +78,11 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     // The guests could not be checked, but the result still lists the nodes that are unreachable.
     return { elsewhere: [], oldQemu: [], ...(await findSilent()), unseen: error.message, starting: false };
   }
+}
+
+function explainStayOnNewerRelease(guest: GuestInUnexpectedState, cluster: ClusterState): GuestInUnexpectedState {
+  const why = guest.on === undefined || guest.stopped === true ? undefined : describeStayOnNewerRelease(guest.on, guest.planned, cluster);
+  return why === undefined ? guest : { ...guest, onNewerRelease: true, why };
 }
 
 function listUnreachableNodes(results: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<PostRunGuestCheck, 'silent'> {

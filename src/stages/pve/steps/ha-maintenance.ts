@@ -16,6 +16,7 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
+import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
@@ -35,6 +36,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid)])] });
   },
   run: async ({ node }, _remembered, context) => {
+    assertHaTargetsOnSuitableRelease(node, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node } });
@@ -63,7 +65,10 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
 };
 
 export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
-  run: ({ node }, _remembered, context) => sendMaintenanceRequest(node, 'disable', context),
+  run: async ({ node }, _remembered, context) => {
+    await assertHaFailbackAllowed(node, context, getLastMaintenanceRequests(context).get(node)?.wanted === 'enable');
+    await sendMaintenanceRequest(node, 'disable', context);
+  },
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for
   // that.
   probe: async ({ node }, _remembered, context) => {

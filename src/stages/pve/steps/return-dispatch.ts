@@ -32,12 +32,13 @@ import {
   canChangeInvolveGuestShutdown,
   wasGuestRestartedAfterFailedReturn,
 } from '../migration/return-status.ts';
-import { refreshClusterState } from '../discovery/refresh.ts';
+import { refreshClusterState, type ClusterWithGuests } from '../discovery/refresh.ts';
 import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveGuestMoves } from '../migration/guest-operation.ts';
 import { requestHaMoveToOriginalNode, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
 import { describePendingHaContainerStart, getHaGuestLocations } from '../migration/ha-drain.ts';
 import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
 import { needsUnavailableSharedStorage, isGuestNextInStartOrder } from '../migration/remaining-guests.ts';
+import { isHeldInHaMaintenance, keepGuestOnNewerRelease } from '../migration/release-boundary.ts';
 import { listCapacityObstaclesToGuestReturn } from '../migration/reserved-capacity.ts';
 
 /**
@@ -76,9 +77,12 @@ export async function dispatchReturnMoves(
   const { step, context } = mover;
   const observed = await refreshClusterState(context);
   const { snapshot: cluster, guests } = observed;
-  const unsettled = findUnsettledHaState(step.node, cluster);
+  // The HA manager has nothing to bring back to a node that stays in maintenance, so the step does not wait for it.
+  const isHeld = isHeldInHaMaintenance(step.node, cluster, context);
+  const unsettled = isHeld ? undefined : findUnsettledHaState(step.node, cluster);
+  if (isHeld) giveUpOnHaGuests(mover);
   await recordStrandedHaGuests(step.node, observed, unsettled === undefined, context);
-  const away = await listGuestsStillAway(activeMoves, guests, mover);
+  const away = await listGuestsStillAway(activeMoves, observed, mover);
   const waiting = away.map(({ guest }) => guest);
   if (unsettled === undefined)
     getMigrationResultsByStep(context).set(step.id, { yes: true, ...getHaGuestLocations(step.node, guests, context) });
@@ -140,13 +144,19 @@ export async function dispatchReturnMoves(
   };
 }
 
+/** Marks the HA guests that cannot be moved back or started, because their node is still in HA maintenance. */
+function giveUpOnHaGuests({ step, records, context }: ReturnState): void {
+  for (const { kind, vmid } of listGuestChangesToRevert(step, context))
+    if (kind === 'ha-stopped' || kind === 'ha-moved') records.get(vmid).strandedReason = `${step.node} is still in HA maintenance`;
+}
+
 /**
  * Returns the guests that still have to be moved back or started, except those that the run has given up on. Guests that need no further
  * action are recorded as finished in the journal.
  */
 async function listGuestsStillAway(
   activeMoves: readonly GuestMove[],
-  guests: readonly GuestFacts[],
+  { guests, snapshot: cluster }: ClusterWithGuests,
   mover: ReturnState,
 ): Promise<readonly AwayGuest[]> {
   const { step, context } = mover;
@@ -172,6 +182,7 @@ async function listGuestsStillAway(
       await context.record({ type: 'loan.returned', loan: change, detail: settled });
       continue;
     }
+    if (await keepGuestOnNewerRelease(change, guest, cluster, context)) continue;
     // A guest whose shutdown timed out may still be shutting down, because a jump of the wall clock can make its grace period seem to be
     // over.
     const askedAtMs = findTimedOutShutdownRequestTimeMs(guest, change, context);

@@ -1,5 +1,6 @@
 /** Checks that all nodes agree on the Proxmox VE release, the time and the corosync configuration. */
 import { extractPveVersion } from '../../../../model/guests/migration-obstacles.ts';
+import { hasMixedPveReleases } from '../../../../model/cluster/pve-release.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
 import {
   buildReadFailureFinding,
@@ -13,8 +14,11 @@ import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
 
 const minSupportedMajor = 8;
 
-/** Requires Proxmox VE 8 or newer and the same major release on all nodes, because proxroll does not upgrade across releases. */
-export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => {
+/**
+ * Requires Proxmox VE 8 or newer. A patch run also needs the same major release on all nodes. A drain does not, because it is how the nodes
+ * are upgraded one at a time.
+ */
+export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope, cluster, manualNode }) => {
   const unreadable = hosts.flatMap(({ node, facts }) =>
     facts.pveVersion.known ? [] : [buildReadFailureFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
   );
@@ -30,19 +34,8 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
     .filter(({ version }) => (getMajorVersion(version) ?? minSupportedMajor) < minSupportedMajor)
     .map(describeUnsupportedVersion);
   const versionList = versions.map(({ node, version }) => `${node} ${version}`).join(', ');
-  if (new Set(versions.map(({ version }) => getMajorVersion(version))).size > 1)
-    return [
-      ...unreadable,
-      ...unparsable,
-      ...unsupported,
-      {
-        severity: 'blocker',
-        subject: 'cluster',
-        what: 'the nodes run different releases of Proxmox VE',
-        seen: versionList,
-        next: 'finish the upgrade to the new release on all nodes first',
-      },
-    ];
+  if (hasMixedPveReleases(cluster))
+    return [...unreadable, ...unparsable, ...unsupported, describeMixedReleases(versionList, manualNode !== undefined)];
   // Different versions are reported only at the start of a run. During a run they are expected, because nodes are patched one at a time.
   if (scope.when === 'start' && new Set(versions.map(({ version }) => version)).size > 1)
     return [
@@ -53,6 +46,18 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
     ];
   return [...unreadable, ...unparsable, ...unsupported];
 };
+
+function describeMixedReleases(versionList: string, isDrain: boolean): FindingWithoutCheckName {
+  const common = { subject: 'cluster', what: 'the nodes run different releases of Proxmox VE' };
+  return isDrain
+    ? { severity: 'info', ...common, seen: `${versionList}; guests migrate only to the same or a newer release`, next: '' }
+    : {
+        severity: 'blocker',
+        ...common,
+        seen: versionList,
+        next: 'finish the upgrade first; for the remaining steps: proxroll check --release 9',
+      };
+}
 
 function describeUnsupportedVersion({ node, version }: { readonly node: string; readonly version: string }): FindingWithoutCheckName {
   return {

@@ -437,7 +437,16 @@ testCheck('versions', [
     { snapshot: { ...versions('9.0.3', '9.0.10', '9.0.3'), lock: ourLock }, scope: beforeNodeScope('pve1') },
     'nothing',
   ],
-  ['different releases stop the run', { snapshot: versions('8.4.1', '9.0.3', '9.0.3') }, ['blocker', /different releases/]],
+  [
+    'different releases stop the run',
+    { snapshot: versions('8.4.1', '9.0.3', '9.0.3') },
+    ['blocker', /different releases/, /proxroll check --release 9/],
+  ],
+  [
+    'different releases do not stop a drain',
+    { snapshot: versions('8.4.1', '9.0.3', '9.0.3'), config: { ...config(), manualNode: 'pve1' } },
+    ['info', /different releases/],
+  ],
   [
     'a release of an excluded node counts',
     { snapshot: versions('8.4.1', '9.0.3', '9.0.3'), config: config({ excluded_nodes: ['pve1'] }) },

@@ -1,0 +1,20 @@
+/** The invariant for clusters whose nodes run different releases of Proxmox VE. */
+import { getFaultEffect } from '../world/events.ts';
+import type { RunHistory } from './history.ts';
+
+/** Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt. */
+export function checkNoMoveToOlderRelease({ facts, world }: RunHistory): string | undefined {
+  const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
+  const manualTargets = new Map<number, string>();
+  for (const { event } of facts) {
+    const manual = getFaultEffect(event, 'moves-guest');
+    if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
+    const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
+    if (upgraded !== undefined) releases.set(upgraded, 9);
+    if (event.type !== 'migration.started') continue;
+    if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
+    const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
+    if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
+  }
+  return undefined;
+}

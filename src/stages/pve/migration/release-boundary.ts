@@ -1,0 +1,105 @@
+/** Enforces during a run that no guest moves to an older release of Proxmox VE, neither on its way back nor through the HA manager. */
+import type { RunContext } from '../../../engine/run-context.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getPveRelease } from '../../../model/cluster/pve-release.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import {
+  describeStayOnNewerRelease,
+  findReleaseObstacles,
+  formatHaIgnoreCommands,
+  listForbiddenHaFailbacks,
+  mayHaFailbackBeForbidden,
+  type HaFailback,
+  type NodeInMaintenance,
+} from '../../../model/guests/release-obstacles.ts';
+import { getMajorVersion } from '../../../model/packages/version.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
+import { isGuestUp } from '../discovery/live-guests.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
+
+/**
+ * Refuses to start HA maintenance if the HA manager could then send a guest to an older release. The checks report this too, but a resumed
+ * run may request maintenance again without them.
+ *
+ * @throws PauseError
+ */
+export function assertHaTargetsOnSuitableRelease(node: string, context: RunContext): void {
+  const cluster = context.getClusterState();
+  const risk = describeHaReleaseRisk(node, listActiveGuests(cluster, node), cluster, context.runtime.config);
+  if (risk !== undefined)
+    throw new PauseError('drain.refused', { what: risk.what, seen: risk.seen, next: (retry) => `${risk.next}; then: ${retry}` });
+}
+
+/**
+ * Refuses to end the node's HA maintenance if the HA manager would then move guests back from a newer release.
+ *
+ * @param isRequestQueued Whether the HA manager may not have processed the request to begin the maintenance yet.
+ * @throws PauseError
+ */
+export async function assertHaFailbackAllowed(node: string, context: RunContext, isRequestQueued = false): Promise<void> {
+  const maintenance = findOwnMaintenance(node, context, isRequestQueued);
+  if (maintenance === undefined || !mayHaFailbackBeForbidden(maintenance, context.getClusterState())) return;
+  // The node may have been upgraded or rebooted since the cluster state was read.
+  const cluster = await context.refreshClusterState();
+  const unknown = [cluster.ha, cluster.guests].find(({ known }) => !known);
+  if (unknown?.known === false)
+    throw new PauseError('undrain.not-ready', {
+      what: `${node} must stay in HA maintenance, because it is unknown which guests the HA manager would move there from a newer release`,
+      seen: unknown.why,
+      next: (retry) => `check the output of ha-manager status, then: ${retry}`,
+    });
+  const failbacks = listForbiddenHaFailbacks(maintenance, cluster);
+  if (failbacks.length > 0) throw createFailbackPause(node, failbacks, cluster);
+}
+
+/** Returns whether the run keeps the node in HA maintenance, because ending it would move guests to an older release. */
+export function isHeldInHaMaintenance(node: string, cluster: ClusterState, context: RunContext): boolean {
+  const maintenance = findOwnMaintenance(node, context, false);
+  return maintenance !== undefined && listForbiddenHaFailbacks(maintenance, cluster).length > 0;
+}
+
+function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: boolean): NodeInMaintenance | undefined {
+  const { loans, waves } = context.state();
+  if (!loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
+  const version = waves.find(({ wave }) => wave === `before:${node}`)?.before?.pveVersion;
+  return { node, isRequestQueued, lastKnownRelease: version === undefined ? undefined : getMajorVersion(version) };
+}
+
+function createFailbackPause(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): PauseError {
+  const guests = failbacks.map(({ guest }) => guest);
+  const target = getNodeOrThrow(cluster, node);
+  const reasons = new Set(failbacks.flatMap(({ from }) => findReleaseObstacles(getNodeOrThrow(cluster, from), target)));
+  const titles = failbacks.map(({ guest, from }) => `${formatGuestTitle(guest)} from ${from}`);
+  const repair = getPveRelease(target).known ? `upgrade and reboot ${node}` : `bring ${node} back online`;
+  const [them, theyKeep] = guests.length === 1 ? ['it', 'it keeps'] : ['them', 'they keep'];
+  return new PauseError('undrain.not-ready', {
+    what: `${node} must stay in HA maintenance, because the HA manager would move back ${formatTruncatedList(titles)}`,
+    seen: `${node}: ${[...reasons].join('; ')}`,
+    next: (retry) =>
+      `${repair}, or suspend HA for ${them} so that ${theyKeep} running on the newer release: ${formatHaIgnoreCommands(guests)} ` +
+      `(undo that with --state started once no HA group prefers an older node); then: ${retry}`,
+  });
+}
+
+/**
+ * Makes a move permanent if the guest runs on a newer release than its original node. Nothing has failed in that case, and nothing is left
+ * to undo.
+ *
+ * @returns Whether the guest stays on its current node.
+ */
+export async function keepGuestOnNewerRelease(
+  change: TemporaryGuestChange,
+  guest: GuestFacts,
+  cluster: ClusterState,
+  context: RunContext,
+): Promise<boolean> {
+  if (change.kind !== 'guest-moved' && change.kind !== 'ha-moved') return false;
+  const why = describeStayOnNewerRelease(guest.node, change.home, cluster);
+  // A guest that is down must be started first.
+  if (why === undefined || !(await isGuestUp(guest, context))) return false;
+  await context.record({ type: 'loan.returned', loan: change, detail: why, staysOn: guest.node });
+  return true;
+}
