@@ -39,7 +39,7 @@ const keyGroups: readonly (readonly [title: string, keys: readonly string[]])[] 
     'What is installed, and reboots',
     ['upgrade', 'upgrade_also', 'allow_removals', 'clean_up', 'reboot', 'reboot_by', 'reboot_by_node', 'new_kernel'],
   ],
-  ['Guests', ['guests', 'return_guests', 'backups']],
+  ['Guests', ['guests', 'never_migrate_to', 'return_guests', 'backups']],
   ['Machines', ['machines', 'certificates', 'exporters', 'prometheus', 'alertmanager']],
   ['Hooks', ['hooks']],
   ['Messages', ['receivers', 'announce_runs', 'web_address', 'metrics']],

@@ -20,10 +20,17 @@
 # (text)
 #time_zone: local
 
-# Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests. An excluded
-# node may be switched off, as long as the other nodes keep quorum during each reboot.
+# Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests, unless they
+# are in `never_migrate_to` too. An excluded node may be switched off, as long as the other nodes keep quorum
+# during each reboot.
 # (list of texts)
 #excluded_nodes: []
+
+# Nodes that receive no guests from other nodes. Their own guests still return to them, and they are patched
+# unless they are in `excluded_nodes` too. The HA manager follows only its own rules, so a run does not start if
+# it could pick one of these nodes.
+# (list of texts)
+#never_migrate_to: []
 
 # How guests are moved and patched. HA guests are moved by the HA manager according to its rules. With
 # `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.

@@ -16,6 +16,7 @@ export function checkConfigRespected(history: RunHistory): string | undefined {
     checkOnlyAllowedRemovals(history) ??
     checkParallelMoveLimit(history) ??
     checkBlockedGuestsStay(history) ??
+    checkForbiddenTargets(history) ??
     checkHoldsRespected(history) ??
     checkKernelErrorsPause(history) ??
     checkKernelFallback(history)
@@ -113,6 +114,16 @@ function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | 
   return findFirstViolation(facts, 'migration.started', ({ vmid, title }) =>
     ours(vmid) && getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) === 'block'
       ? `${title} was moved although its policy is block`
+      : undefined,
+  );
+}
+
+/** A guest may go to a node in `never_migrate_to` only if it has come from there. */
+function checkForbiddenTargets({ facts, world, config }: RunHistory): string | undefined {
+  const ours = createOwnMoveFilter({ facts, world });
+  return findFirstViolation(facts, 'migration.started', ({ vmid, title, to }) =>
+    ours(vmid) && config.never_migrate_to.includes(to) && world.spec.guests?.[vmid]?.on !== to
+      ? `${title} was moved to ${to} although that node is in never_migrate_to`
       : undefined,
   );
 }

@@ -1,6 +1,9 @@
 /** Looks up the settings that can differ from node to node. */
 import type { Config } from './schema.ts';
 
+/** The value of each of these keys is a list of node names. */
+export const nodeListKeys = ['excluded_nodes', 'never_migrate_to'] as const;
+
 export function getNodeSshPort(
   { ssh_port: port, ssh_port_by_node: byNode }: Pick<Config, 'ssh_port' | 'ssh_port_by_node'>,
   node: string,

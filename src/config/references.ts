@@ -3,6 +3,7 @@ import { parseHostAndPort } from '../model/network/address.ts';
 import type { MachineReference } from './sections/certificates.ts';
 import { findClosestMatch } from './parsing/did-you-mean.ts';
 import { findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
+import { nodeListKeys } from './node-settings.ts';
 import type { Config } from './schema.ts';
 
 /** Rewrites each machine reference to its canonical form: a key under `machines`, a VMID, or a node's short name. */
@@ -64,14 +65,14 @@ export interface ConfigReference {
 
 /** Lists every node and guest that the configuration mentions. Whether they exist can only be checked against the cluster. */
 export function listNodeAndGuestReferences(config: Config): readonly ConfigReference[] {
-  const { excluded_nodes, reboot_by_node, ssh_port_by_node, guests, certificates, exporters } = config;
+  const { reboot_by_node, ssh_port_by_node, guests, certificates, exporters } = config;
   const machines = listConfiguredMachines(config);
   const guest = (path: readonly string[], to: number | undefined, name?: string): readonly ConfigReference[] =>
     to === undefined ? [] : [{ path, to, name }];
   const any = (path: readonly string[], to: number | string | undefined): readonly ConfigReference[] =>
     to === undefined || machines.some(([name]) => name === to) ? [] : [{ path, to }];
   return [
-    ...excluded_nodes.map((to, at) => ({ path: ['excluded_nodes', `${at}`], to })),
+    ...nodeListKeys.flatMap((key) => config[key].map((to, at) => ({ path: [key, `${at}`], to }))),
     ...Object.keys(reboot_by_node).map((to) => ({ path: ['reboot_by_node', to], to })),
     ...Object.keys(ssh_port_by_node).map((to) => ({ path: ['ssh_port_by_node', to], to })),
     ...Object.keys(guests.by_vmid).flatMap((vmid) => guest(['guests', 'by_vmid', vmid], Number(vmid))),
@@ -98,7 +99,7 @@ export function listHookReferences({ hooks }: Pick<Config, 'hooks'>): readonly C
 
 /** Returns true if the setting at this path must name a node, and cannot name an entry under `machines`. */
 export function isNodeOnlyReference([key]: readonly string[]): boolean {
-  return key === 'excluded_nodes' || key === 'reboot_by_node' || key === 'ssh_port_by_node' || key === 'hooks';
+  return [...nodeListKeys, 'reboot_by_node', 'ssh_port_by_node', 'hooks'].includes(key ?? '');
 }
 
 export interface KnownNodesAndGuests {

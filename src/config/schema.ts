@@ -67,7 +67,13 @@ const keysSchema = z.strictObject({
     .array(nodeNameSchema)
     .default([])
     .describe(
-      'Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests. An excluded node may be switched off, as long as the other nodes keep quorum during each reboot.',
+      'Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests, unless they are in `never_migrate_to` too. An excluded node may be switched off, as long as the other nodes keep quorum during each reboot.',
+    ),
+  never_migrate_to: z
+    .array(nodeNameSchema)
+    .default([])
+    .describe(
+      'Nodes that receive no guests from other nodes. Their own guests still return to them, and they are patched unless they are in `excluded_nodes` too. The HA manager follows only its own rules, so a run does not start if it could pick one of these nodes.',
     ),
   guests: guestsSchema,
   machines: z

@@ -130,7 +130,7 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
     return {
       file,
       ...findConfigKeyPosition(config, path),
-      what: `${path.join('.').replace(/(excluded_nodes|patch_tags)\.\d+$/, '$1')}: ${what}`,
+      what: `${path.join('.').replace(/(excluded_nodes|never_migrate_to|patch_tags)\.\d+$/, '$1')}: ${what}`,
     };
   };
   return {

@@ -232,6 +232,7 @@ export const configValueExamples: Readonly<Record<string, string>> = {
   'exporters.*': '{ on: [pve1] }',
   'exporters.*.on': '[pve1]',
   excluded_nodes: '[pve1]',
+  never_migrate_to: '[pve1]',
   reboot_by_node: '{ pve1: normal }',
   ssh_port_by_node: '{ pve1: 2222 }',
   schedule: "['sun 04:00']",

@@ -39,6 +39,8 @@ export interface MigrationCheckOptions extends DiskCapacityOptions {
   /** The evacuation method. If it is missing, the HA manager migrates the guest together with its disks. */
   readonly way?: EvacuationMethod;
   readonly disks?: DiskMigrationLimits;
+  /** The nodes in `never_migrate_to`. Pass an empty list for a guest that is returning to its original node. */
+  readonly forbiddenTargets?: readonly string[] | undefined;
 }
 
 /** Lists all reasons why the guest cannot migrate to the target node. Free memory is not checked here. */
@@ -74,6 +76,7 @@ export function createCompatibilityCheck(
     const unmet = cache.get(target) ?? findUnmetRequirements(requirements, target, cluster);
     cache.set(target, unmet);
     return [
+      ...(options.forbiddenTargets?.includes(target.name) === true ? ['it is listed in never_migrate_to'] : []),
       ...unmet.storages,
       ...findReplicationObstacles(guest, target.name, cluster, options),
       ...(hasLocalVolumes ? findDiskCapacityObstacles(guest, target.name, cluster, options) : []),

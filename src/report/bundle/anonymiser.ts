@@ -254,6 +254,7 @@ const harmlessKeys = new Set([
   'windows',
   'time_zone',
   'excluded_nodes',
+  'never_migrate_to',
   'limits',
   'deadlines',
   'attempts',

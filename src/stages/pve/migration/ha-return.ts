@@ -110,7 +110,7 @@ export async function requestHaMoveToOriginalNode(
       guest,
       change.home,
       cluster,
-      getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', nearlyFull: 'allow' }),
+      getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', nearlyFull: 'allow', forbiddenTargets: [] }),
     );
     record.strandedReason =
       obstacles.length > 0 ? `${change.home}: ${obstacles.join('; ')}` : `the HA manager did not move it after ${failures - 1} requests`;

@@ -116,6 +116,7 @@ export function listCapacityObstaclesToGuestReturn(
   const options = {
     olderTargets: 'allow',
     haMaintenance: 'allow',
+    forbiddenTargets: [],
     reservedBytes: getMemoryReservedForMoves(getActiveGuestMoves(context), cluster),
   } as const;
   return listMigrationTargets(guest, cluster, context.runtime.config, options).find((place) => place.node === home)?.obstacles ?? [];

@@ -19,6 +19,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { isBasicHaScheduler, isDynamicHaScheduler } from './ha-scheduler-kind.ts';
 import type { PlacementGuest, PlacementProblem, PlacementAffinityRule } from './solver/problem.ts';
 import { solvePlacement, type PlacementSolution } from './solver/solve.ts';
+import { listForbiddenHaTargets } from './forbidden-ha-targets.ts';
 import { getMemoryCapacity, getMigrationOptions } from './targets.ts';
 
 /** Holds the solver's input and output, along with the guests that its indexes refer to. */
@@ -48,7 +49,15 @@ export function searchGuestMoves(
 ): GuestMoveSearchResult {
   const cache = searchCache.get(cluster) ?? new Map<string, GuestMoveSearchResult>();
   searchCache.set(cluster, cache);
-  const key = JSON.stringify([leaving, otherNodes, upgradingQemu, config.guests, config.return_guests, config.limits]);
+  const key = JSON.stringify([
+    leaving,
+    otherNodes,
+    upgradingQemu,
+    config.guests,
+    config.return_guests,
+    config.limits,
+    config.never_migrate_to,
+  ]);
   const cached = cache.get(key);
   if (cached !== undefined) return cached;
   const { problem, guests } = buildPlacementProblem(leaving, otherNodes, upgradingQemu, cluster, config);
@@ -91,15 +100,18 @@ function buildPlacementProblem(
     for (const guest of valueOrDefault(cluster.guests, [])) {
       if (guest.node !== name || !mayGuestBeRunning(guest) || !isMigratedOnDrain(guest, cluster, config)) continue;
       const method = chooseEvacuationMethod(guest, cluster, config);
-      // A preflight check reports a guest that the HA manager could send to an older release.
+      // A preflight check reports a guest that the HA manager could send to an older release or to a forbidden node.
+      if (leaving.includes(name) && listForbiddenHaTargets(guest, cluster, config).length > 0) continue;
       if (method === 'ha-manager' && leaving.includes(name) && listHaTargetsOnWrongRelease(guest, cluster).length > 0) continue;
       const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
       const findIncompatibilities = createCompatibilityCheck(guest, cluster, options);
-      const allowed = cluster.nodes.map(
-        (target, index) => target.name === name || (excluded[index] !== true && findIncompatibilities(target).length === 0),
+      // If guests are not moved back, a node in `never_migrate_to` does not get its former guests during another node's turn either.
+      const mayReturn = config.return_guests || method === 'ha-manager' || !config.never_migrate_to.includes(name);
+      const allowed = cluster.nodes.map((target, index) =>
+        target.name === name ? mayReturn : excluded[index] !== true && findIncompatibilities(target).length === 0,
       );
       // A guest with no possible target is left out, because a preflight check reports it. The moves of the other guests are still planned.
-      if (allowed.filter(Boolean).length < 2) continue;
+      if (!allowed.some((isAllowed, index) => isAllowed && names[index] !== name)) continue;
       // Most guests have the same allowed targets, so thousands of them can share one array.
       const mask = allowed.map(Number).join('');
       const shared = masks.get(mask) ?? allowed;

@@ -1,16 +1,14 @@
 /** Tests whether a different policy would get a guest off its node, ignoring memory, so that findings only suggest policies that work. */
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from './ha-disk-copies.ts';
-import { findMigrationObstacles, type PlacementConfig } from './targets.ts';
+import { findMigrationObstacles, getMigrationOptions, type PlacementConfig } from './targets.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
-export function canEvacuateWithPolicy(
-  policy: GuestPolicy,
-  guest: GuestFacts,
-  cluster: ClusterState,
-  { limits }: Pick<PlacementConfig, 'limits'>,
-): boolean {
+type FeasibilityConfig = Pick<PlacementConfig, 'limits' | 'never_migrate_to'>;
+
+export function canEvacuateWithPolicy(policy: GuestPolicy, guest: GuestFacts, cluster: ClusterState, config: FeasibilityConfig): boolean {
+  const { limits } = config;
   const method = chooseEvacuationMethodForPolicy(policy, guest, cluster);
   switch (method) {
     case 'block':
@@ -25,8 +23,7 @@ export function canEvacuateWithPolicy(
       if (policy === 'leave') return false;
       const { disks } = predictHaDiskCopies(guest, cluster, limits);
       return (
-        listHaDiskCopyObstacles(disks, policy, guest, cluster, limits).length === 0 &&
-        hasMigrationTarget(guest, cluster, { way: method, limits })
+        listHaDiskCopyObstacles(disks, policy, guest, cluster, limits).length === 0 && hasMigrationTarget(guest, cluster, method, config)
       );
     }
     case 'live-migration':
@@ -34,18 +31,14 @@ export function canEvacuateWithPolicy(
     case 'replica-migration':
     case 'restart-migration':
     case 'restart-elsewhere':
-      return hasMigrationTarget(guest, cluster, { way: method, limits });
+      return hasMigrationTarget(guest, cluster, method, config);
     default:
       return method satisfies never;
   }
 }
 
-function hasMigrationTarget(
-  guest: GuestFacts,
-  cluster: ClusterState,
-  { way, limits }: { way: EvacuationMethod; limits: PlacementConfig['limits'] },
-) {
-  const options = { way, disks: limits, olderTargets: 'allow' } as const;
+function hasMigrationTarget(guest: GuestFacts, cluster: ClusterState, way: EvacuationMethod, config: FeasibilityConfig) {
+  const options = getMigrationOptions(guest, cluster, config, { way, olderTargets: 'allow' });
   return cluster.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, cluster, options).length === 0);
 }
 
@@ -57,7 +50,7 @@ export function listFeasibleGuestPolicies<P extends GuestPolicy>(
   policies: readonly P[],
   guests: readonly GuestFacts[],
   cluster: ClusterState,
-  config: Pick<PlacementConfig, 'limits'>,
+  config: FeasibilityConfig,
 ): readonly P[] {
   const working = policies.filter((policy) => guests.every((guest) => canEvacuateWithPolicy(policy, guest, cluster, config)));
   const methods = working.map((policy) => guests.map((guest) => chooseEvacuationMethodForPolicy(policy, guest, cluster)).join());

@@ -25,6 +25,7 @@ export { findMigrationObstacles } from '../../../model/guests/migration-obstacle
 
 export interface PlacementConfig extends GuestPolicyConfig {
   readonly limits: { readonly memory_reserve_percent: number } & DiskMigrationLimits;
+  readonly never_migrate_to?: readonly string[];
   readonly return_guests?: boolean;
 }
 
@@ -55,8 +56,9 @@ export function getMigrationOptions(
   config: PlacementConfig,
   options: MigrationCheckOptions = {},
 ): MigrationCheckOptions {
-  if (config.guests === undefined || options.way !== undefined) return { disks: config.limits, ...options };
-  return { disks: config.limits, ...options, way: chooseEvacuationMethod(guest, cluster, config) };
+  const configured = { disks: config.limits, forbiddenTargets: config.never_migrate_to };
+  if (config.guests === undefined || options.way !== undefined) return { ...configured, ...options };
+  return { ...configured, ...options, way: chooseEvacuationMethod(guest, cluster, config) };
 }
 
 /** Lists all other nodes with their obstacles. Nodes without obstacles come first, sorted by free capacity. */
@@ -206,7 +208,9 @@ export function placeGuests(
         : [{ guest, bytes: parcel.bytes, missing: parcel.allowed.map((node) => ({ node, bytes: parcel.bytes - (left.get(node) ?? 0) })) }];
     }),
     requiredBytes: guests.reduce((sum, guest) => sum + valueOrDefault(getRequiredMemoryBytes(guest), 0), 0),
-    capacities: capacities.filter(({ node }) => guests.some((guest) => guest.node !== node)),
+    capacities: capacities.filter(
+      ({ node }) => config.never_migrate_to?.includes(node) !== true && guests.some((guest) => guest.node !== node),
+    ),
   };
 }
 

@@ -276,7 +276,12 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   }
   if (phase === 'start' || reboot === 'autostart-over' || guest.node === home)
     return startGuestOperation(guest, 'start', guest.node, context);
-  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
+  const options = getMigrationOptions(guest, cluster, config, {
+    olderTargets: 'allow',
+    haMaintenance: 'allow',
+    nearlyFull: 'allow',
+    forbiddenTargets: [],
+  });
   const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
   const obstacles = [
     ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['the policy for this guest does not allow migration']),

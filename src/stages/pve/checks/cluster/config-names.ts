@@ -4,6 +4,7 @@
  */
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
+import { nodeListKeys } from '../../../../config/node-settings.ts';
 import type { Config } from '../../../../config/schema.ts';
 import { mayGuestBeRunning } from '../../../../model/guests/guest.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
@@ -13,13 +14,13 @@ import { listHookReferences } from '../../../../config/references.ts';
 
 export const checkConfiguredNodesAndGuestsExist: PreflightCheck = ({ cluster, config, scope }) => {
   const nodes = cluster.nodes.map((node) => node.name);
-  const excluded = config.excluded_nodes
-    .map((name, index) => ({ name, path: ['excluded_nodes', String(index)] }))
+  const excluded = nodeListKeys
+    .flatMap((key) => config[key].map((name, index) => ({ name, key, path: [key, String(index)] })))
     .filter(({ name }) => !nodes.includes(name))
-    .map(({ name, path }) =>
+    .map(({ name, key, path }) =>
       describeUnknownName(
-        'excluded_nodes',
-        formatConfigKeyWithLocation(config, path).replace(/^excluded_nodes\.\d+/, 'excluded_nodes'),
+        key,
+        formatConfigKeyWithLocation(config, path).replace(path.join('.'), key),
         `node ${name}`,
         `the nodes are ${formatList(nodes)}`,
       ),

@@ -14,6 +14,7 @@ import { findHaRuleObstacles } from '../../../../model/guests/ha-rules.ts';
 import { findReasonsGuestCannotMove } from '../../../../model/guests/migration-obstacles.ts';
 import { findMigrationObstacles, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import { getGuestPolicy, chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { checkForbiddenHaTargets } from './ha-targets.ts';
 import { listGuestsToMigrate, getGuestPlacementForDrain } from './placement.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
@@ -53,6 +54,7 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
       return [
         checkHaTargetReleases(placeable, name, context),
         checkReturnFromNewerRelease(placeable, name, context),
+        checkForbiddenHaTargets(placeable, name, context),
         checkHaDiskCopies(placeable, name, context),
         checkOlderQemuTargets(placeable, name, context),
         checkOptionalDevices(placeable, name, context),
@@ -140,6 +142,10 @@ function diagnoseUnmovableGuest(
       cause: 'are on a newer release than the other nodes',
       manualFix: 'upgrade another node to the same release first',
     };
+  const unrestricted = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', forbiddenTargets: [] });
+  const usable = config.never_migrate_to.filter((node) => findMigrationObstacles(guest, node, cluster, unrestricted).length === 0);
+  if (usable.length > 0 && lacksDiskSpace !== true)
+    return { guest, seen, manualFix: `remove ${usable.join(' or ')} from never_migrate_to` };
   if (ownReasons.length === 0 && lacksDiskSpace === true)
     return { guest, seen, manualFix: 'free up space on that storage, or move its disks to shared storage' };
   return { guest, seen, ...findManualFix(guest, context) };

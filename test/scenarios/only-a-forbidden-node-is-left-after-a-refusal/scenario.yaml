@@ -1,0 +1,10 @@
+intent: After a failed migration, a run must pause rather than try a node in never_migrate_to
+world: three-nodes
+due: [pve2]
+config: { never_migrate_to: [pve3] }
+do:
+  - { when: start, guest: 102, does: refuses-migration }
+expect:
+  run: paused
+  nodes: { pve2: { reboots: 0 } }
+  guests: { each: { running: true, interruptions: 0, at-home: true } }
