@@ -14,6 +14,7 @@ import { generateSeedWorld, formatSeedWorld } from './seed-world.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
 import type { WorldSpec } from '../sim/world/spec.ts';
+import { scenarioActionSchema } from '../sim/scenario/action-schema.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -32,34 +33,58 @@ export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult
 
 /** Serializes a seed as a scenario file, which keeps its meaning when the generator changes. */
 export function serializeSeedAsScenario(seed: number): string {
-  const { scenario, drawn } = generateScenario(seed);
-  const { world, ownNode, config, chance, intent, expect, trigger, approved } = scenario;
+  const { scenario, drawn, work } = generateScenario(seed);
+  const { world, ownNode, config, chance, intent, expect, trigger, approved, drain } = scenario;
   const file = {
     intent,
     world: 'empty',
     'own-node': ownNode,
     seed,
     ...serializeWorldSpec(world),
-    ...omitUndefined({ trigger, approved }),
+    ...omitUndefined({ trigger, approved, drain }),
     config,
+    ...(work.length === 0 ? {} : { do: work }),
     ...(chance === undefined ? {} : { chance: serializeFaultSwarm(chance) }),
     expect,
   };
   return `${[`Seed ${seed}`, ...drawn].map((line) => `# ${line}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
 }
 
-function generateScenario(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
+interface GeneratedScenario {
+  readonly scenario: Scenario;
+  /** Lines that describe the generated world and its faults. */
+  readonly drawn: readonly string[];
+  /** The scenario's actions, as they are written in a scenario file. */
+  readonly work: DrainDraw['work'];
+}
+
+function generateScenario(seed: number): GeneratedScenario {
   const drawn = generateSeedWorld(seed);
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
   const { world, hooks } = drawHooks(seed, drawn.world, ownNode);
   const { timer, ...start } = drawStart(seed);
   const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
+  const { drain, work = [] } = (start.trigger === undefined ? drawDrain(seed, world) : undefined) ?? {};
+  const actions = work.map((entry) => ({ ...scenarioActionSchema.parse(entry), nth: 1 }));
   return {
-    scenario: { ...scenarioDefaults, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
+    scenario: {
+      ...scenarioDefaults,
+      file: `seed ${seed}`,
+      world,
+      ownNode,
+      config,
+      seed,
+      chance,
+      ...start,
+      ...omitUndefined({ drain }),
+      do: actions,
+    },
+    work,
     drawn: [
       ...formatSeedWorld({ ...drawn, config }),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
+      ...(drain === undefined ? [] : [`drains ${drain}`]),
       `swarm: ${formatFaultSwarm(chance)}`,
     ],
   };
@@ -81,6 +106,34 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
   );
   const own = world.nodes[ownNode];
   return { world: { ...world, nodes: { ...world.nodes, [ownNode]: { ...own, files: { ...own?.files, ...files } } } }, hooks };
+}
+
+interface DrainDraw {
+  readonly drain: string;
+  /** What the operator does to the drained node, up to the undrain. */
+  readonly work: readonly Readonly<Record<string, string>>[];
+}
+
+/** An eighth of the manual runs drain one node instead of patching. The node may be rebooted or be off for hours before it is undrained. */
+function drawDrain(seed: number, world: WorldSpec): DrainDraw | undefined {
+  const stream = new SeededRandom(seed).stream('drain');
+  if (!stream.chance(0.125)) return undefined;
+  const node = stream.pick(Object.keys(world.nodes));
+  const minutes = stream.pick([10, 40, 300]);
+  const after = (delayMinutes: number) => `+${delayMinutes}m after run drained`;
+  const work = stream.pick<DrainDraw['work']>([
+    [],
+    [{ when: after(1), node, does: 'power-cycles' }],
+    [
+      { when: after(1), person: 'lets-timer-start' },
+      { when: after(2), person: 'resumes' },
+    ],
+    [
+      { when: after(1), node, does: 'down' },
+      { when: after(minutes - stream.pick([1, 8])), node, does: 'switched-on' },
+    ],
+  ]);
+  return { drain: node, work: [...work, { when: after(minutes), person: 'undrains', node }] };
 }
 
 type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };

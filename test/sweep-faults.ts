@@ -133,9 +133,11 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
  */
 function findProblems(
   { ending, problems, earlierEndings }: ScenarioResult,
-  { expect, world, do: actions }: Scenario,
+  { expect, world, drain, do: allActions }: Scenario,
   { harms }: SweepFault,
 ): readonly string[] {
+  // The last action of a drain scenario ends the maintenance, so it does not count as a fault.
+  const actions = drain === undefined ? allActions : allActions.slice(0, -1);
   // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
   const isServed = Object.values(world.storages ?? {}).some(({ servedBy }) => servedBy !== undefined);
   const stayDown =

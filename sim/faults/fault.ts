@@ -17,7 +17,9 @@ export interface Fault {
 
 /** An operator's action on proxroll itself. `terminates` stands for `systemctl stop proxroll`. */
 export type OperatorAction =
-  | { readonly kind: 'pauses' | 'pauses-after-node' | 'stops' | 'resumes' | 'abandons' | 'terminates' }
+  | { readonly kind: 'pauses' | 'pauses-after-node' | 'stops' | 'resumes' | 'abandons' | 'terminates' | 'lets-timer-start' }
+  /** The operator runs `proxroll undrain`, with `--accept` for each of the ids. */
+  | { readonly kind: 'undrains'; readonly node: string; readonly ids?: readonly string[] | undefined }
   /** The operator starts or resumes the run with `--accept` for each of these ids. */
   | { readonly kind: 'accepts'; readonly ids: readonly string[] }
   /** proxroll reads the new configuration at its next start. */

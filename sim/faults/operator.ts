@@ -125,8 +125,12 @@ export const operatorFaultSyntax = [
   defineFaultSyntax({ person: z.literal('accepts'), findings: z.array(z.string()).min(1) }, ({ findings }) =>
     operatorFaults.acts({ kind: 'accepts', ids: findings }),
   ),
-  defineFaultSyntax({ person: z.enum(['pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates']) }, ({ person }) =>
-    operatorFaults.acts({ kind: person }),
+  defineFaultSyntax({ person: z.literal('undrains'), node: nodeNameSchema, findings: z.array(z.string()).min(1).optional() }, (fields) =>
+    operatorFaults.acts({ kind: 'undrains', node: fields.node, ids: fields.findings }),
+  ),
+  defineFaultSyntax(
+    { person: z.enum(['lets-timer-start', 'pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates']) },
+    ({ person }) => operatorFaults.acts({ kind: person }),
   ),
 ];
 
@@ -142,6 +146,10 @@ function describeOperatorAction(action: OperatorAction): string {
       return 'a person: proxroll resume';
     case 'accepts':
       return `a person accepts ${action.ids.join(', ')}`;
+    case 'undrains':
+      return `a person: proxroll undrain ${[action.node, ...(action.ids ?? [])].join(' --accept ')}`;
+    case 'lets-timer-start':
+      return 'the timer starts proxroll';
     case 'abandons':
       return 'a person: proxroll cancel';
     case 'terminates':

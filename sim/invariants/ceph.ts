@@ -15,6 +15,8 @@ export function checkCephDaemonsRestartedOnce({ facts }: RunHistory): string | u
 export function checkOutdatedCephReported({ facts, journal, world }: RunHistory): string | undefined {
   const finished = journal.find(({ event }) => event.type === 'run.finished')?.event;
   if (finished?.type !== 'run.finished') return undefined;
+  // A drain run patches nothing, so it makes no claim about any node's code.
+  if (journal.some(({ event }) => event.type === 'run.began' && event.manualNode !== undefined)) return undefined;
   for (const daemon of world.ceph.daemons.all.filter(({ isOutdated, pid }) => isOutdated && pid !== 0)) {
     const { name } = daemon.node;
     // The run cannot know about an upgrade that somebody made after the node's turn.

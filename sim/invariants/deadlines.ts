@@ -116,7 +116,10 @@ function isRevertedBy(step: Step, back: Step): boolean {
 }
 
 function findLateStart({ journal, config }: RunHistory): string | undefined {
-  const beganMs = journal.find(({ event }) => event.type === 'run.began')?.atMs ?? 0;
+  const began = journal.find(({ event }) => event.type === 'run.began');
+  // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
+  if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
+  const beganMs = began?.atMs ?? 0;
   // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
   let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];

@@ -20,11 +20,26 @@ export interface RunHistory {
   readonly startsMs: readonly number[];
   /** Whether the timer starts the runs, and which plans an operator has approved for it. */
   readonly admission: { readonly isTimer: boolean; readonly approvals: readonly StoredApprovalRecord[] };
+  /** The state of the world each time the run reported a node as drained. */
+  readonly handovers: readonly NodeHandover[];
   readonly config: Config;
   /** Everything that was printed or written to the state folder. */
   readonly printed: string;
   /** The journals on the disk of the agent's node, together with that node's name. */
   readonly onDisk: { readonly by: string; readonly text: string };
+}
+
+export interface NodeHandover {
+  readonly node: string;
+  /** The number of journal entries before the report. */
+  readonly journalLength: number;
+  /** The guests that were running on the node. */
+  readonly vmids: readonly number[];
+  readonly keepsQuorumWithoutNode: boolean;
+  /** True if the node has OSDs and `noout` was not set for them. */
+  readonly lacksNoout: boolean;
+  /** The number of journal entries when an operator first asked to undrain the node or to cancel the run. */
+  endRequestedAt?: number;
 }
 
 export interface StoredApprovalRecord {

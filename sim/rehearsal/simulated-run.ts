@@ -27,6 +27,7 @@ import type { AgentExit } from '../scenario/runner-types.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { World } from '../world/world.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
+import { findDrainedNode } from '../../src/engine/journal/drained-node.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;
@@ -151,8 +152,14 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
 export function toAgentExit(outcome: RunOutcome): AgentExit {
   if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
-  const { code = '', what = '' } = outcome.state.paused ?? {};
-  return { kind: 'paused', code, what };
+  const { code = '', what = '', acceptable = [] } = outcome.state.paused ?? {};
+  const drained = findDrainedNode(outcome.state);
+  return {
+    kind: 'paused',
+    code,
+    what,
+    ...(drained === undefined ? {} : { drainedNode: drained.node, differences: acceptable.map(({ id }) => id) }),
+  };
 }
 
 function toRehearsalEnd(

@@ -29,8 +29,8 @@ export class ActionScheduler {
   }
 
   onRunEvent(event: RunEvent): ScenarioAction[] {
-    const phrase = toTriggerPhrase(event);
-    return phrase === undefined ? [] : this.#due(({ of }) => of.kind === 'run' && of.says === phrase);
+    const phrases = [toTriggerPhrase(event), ...(event.type === 'run.paused' && event.code === 'node.drained' ? ['run drained'] : [])];
+    return this.#due(({ of }) => of.kind === 'run' && phrases.includes(of.says));
   }
 
   #due(matches: (when: ScenarioAction['when']) => boolean): ScenarioAction[] {

@@ -98,7 +98,7 @@ const nodeStepPattern = new RegExp(
 );
 /** This matches steps of guests and other machines, whose names may contain spaces. */
 const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;
-const runEventPattern = /^run (began|paused|resumed|finished|abandoned)$/;
+const runEventPattern = /^run (began|paused|drained|resumed|finished|abandoned)$/;
 
 /** Returns examples of every supported trigger, for use in an error message. */
 export function formatTriggerExamples(): string {
@@ -106,6 +106,7 @@ export function formatTriggerExamples(): string {
     'start',
     ...phrases.map(([example]) => example),
     'run paused',
+    'run drained',
     'pve/pve2/drain started',
     'machines/nas/close done',
     '+10m after run paused',

@@ -8,6 +8,7 @@ import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
 import type { Runtime } from '../../src/engine/runtime.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import type { AgentProcessContext } from './runner.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
 
 /**
  * Does what the operator does before a new run. An unfinished run is resumed by the boot unit or an operator, never by the
@@ -20,9 +21,9 @@ export async function prepareRunTrigger(
   processContext: AgentProcessContext,
   log: (line: string) => void,
 ): Promise<RunTrigger> {
-  const trigger = await approveAndChooseTrigger(site, processContext, log);
-  const { accept } = processContext;
-  return trigger.kind === 'operator' && accept !== undefined ? { ...trigger, accept } : trigger;
+  const { accept, drain, isStartedByTimer } = processContext;
+  const trigger: RunTrigger = isStartedByTimer === true ? { kind: 'timer' } : await approveAndChooseTrigger(site, processContext, log);
+  return trigger.kind === 'operator' ? { ...trigger, ...omitUndefined({ accept, drain }) } : trigger;
 }
 
 async function approveAndChooseTrigger(

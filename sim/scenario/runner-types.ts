@@ -10,6 +10,10 @@ export interface AgentExit {
   readonly code?: string;
   /** The pause message, if the run paused. */
   readonly what?: string;
+  /** The node that is drained, if the run is waiting for `proxroll undrain`. */
+  readonly drainedNode?: string;
+  /** The ids of the differences that `proxroll undrain` has offered for acceptance. */
+  readonly differences?: readonly string[];
 }
 
 /** `failed` means that the process exited with an error. `away` means that its node never came back. */

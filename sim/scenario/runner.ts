@@ -12,7 +12,7 @@ import { CallFaultInjector } from '../runtime/call-faults.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import type { OperatorAction } from '../faults/fault.ts';
 import { listBrokenInvariants } from '../invariants/index.ts';
-import type { StoredApprovalRecord, RunHistory, TimedJournalEvent } from '../invariants/history.ts';
+import type { NodeHandover, StoredApprovalRecord, RunHistory, TimedJournalEvent } from '../invariants/history.ts';
 import { getStepCausingEvent } from '../invariants/journal.ts';
 import { SeededRandom } from '../runtime/random.ts';
 import type { ScenarioAction, Scenario } from './scenario.ts';
@@ -22,6 +22,9 @@ import type { ScenarioEnding, AgentExit, ResumePolicy, ScenarioRunOptions } from
 import { SimulationStuckError, VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getNodeSshPort } from '../../src/config/node-settings.ts';
+import { saveUndrainRequest } from '../../src/engine/lifecycle/undrain-request.ts';
+import { operatorFaults } from '../faults/operator.ts';
+import { captureHandover } from '../invariants/drain.ts';
 
 /** The program under test. It is called once for each agent process. */
 export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;
@@ -33,6 +36,10 @@ export interface AgentProcessContext {
   /** If set, the current plan is approved before the run starts. */
   readonly approved?: NonNullable<Scenario['approved']>;
   readonly trigger?: NonNullable<Scenario['trigger']>;
+  /** The node that the operator drains, instead of patching the cluster. */
+  readonly drain?: string;
+  /** True if the timer starts this process although a run may be unfinished. */
+  readonly isStartedByTimer?: boolean;
   /** The ids that the operator passes with `--accept`. */
   readonly accept?: readonly string[];
   /** Called with each plan that is approved for the timer. */
@@ -84,6 +91,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     noout: [...world.ceph.nooutHosts],
   };
   const startsMs: number[] = [];
+  const handovers: NodeHandover[] = [];
   const approvals: StoredApprovalRecord[] = [];
   const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
   const calls = new CallFaultInjector();
@@ -97,6 +105,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   /** The outcome of the last process, while the scenario still has an operator action to come. */
   let waiting: ScenarioEnding | undefined;
   const earlierEndings: ScenarioEnding[] = [];
+  let isTimerNext = false;
   let resumeAttempts = 0;
   let hasGivenUp = false;
   let hasFailed = false;
@@ -106,7 +115,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
 
   const logRequestError = (error: unknown): void => printAgentLine(`not told: ${String(error)}`);
 
+  const start = (): void => {
+    waiting = undefined;
+    agent.start();
+  };
   const person = (action: OperatorAction): void => {
+    const handover = handovers.at(-1);
+    const endsMaintenance = action.kind === 'undrains' ? action.node === handover?.node : ['abandons', 'stops'].includes(action.kind);
+    if (handover !== undefined && endsMaintenance) handover.endRequestedAt ??= journal.length;
     switch (action.kind) {
       case 'pauses':
       case 'pauses-after-node':
@@ -120,13 +136,17 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       case 'resumes':
       case 'abandons': {
         const store = agent.disk.open();
-        const start = (): void => {
-          waiting = undefined;
-          agent.start();
-        };
         void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(start, logRequestError);
         return;
       }
+      case 'undrains':
+        accept = action.ids;
+        void saveUndrainRequest(agent.disk.open(), action.node).then(start, logRequestError);
+        return;
+      case 'lets-timer-start':
+        isTimerNext = !agent.alive;
+        start();
+        return;
       case 'accepts':
         accept = action.ids;
         // At the start of a scenario, the first process is about to be started anyway.
@@ -156,7 +176,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       stop = new AbortController();
       away = false;
       startsMs.push(clock.now());
-      const { only, approved, trigger } = scenario;
+      const { only, approved, trigger, drain } = scenario;
       const processContext: AgentProcessContext = {
         config,
         only,
@@ -164,8 +184,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         say: printAgentLine,
         onEvent,
         onApproval,
-        ...omitUndefined({ approved, trigger, accept }),
+        isStartedByTimer: isTimerNext,
+        ...omitUndefined({ approved, trigger, accept, drain }),
       };
+      isTimerNext = false;
       const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
         const why = error instanceof Error ? error.message : String(error);
         printAgentLine(`ended with an error: ${why}`);
@@ -197,11 +219,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     const ended = earlierEndings.length;
     world.timers.after(policy.afterMs, () => {
       if (hasGivenUp || earlierEndings.length !== ended) return;
-      if (!agent.alive) {
+      const { drainedNode, differences } = ending.kind === 'paused' ? ending : {};
+      // The operator undrains a node only after the work that the scenario does on it.
+      if (!agent.alive && (drainedNode === undefined || delayed.size === 0)) {
         // Only the operator's own attempts count, because a fault may also restart the service.
         if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
         policy.repair?.(context, ending);
-        agent.start();
+        if (drainedNode === undefined) agent.start();
+        else injectFault(context, operatorFaults.acts({ kind: 'undrains', node: drainedNode, ids: differences }));
       }
       startAgain(policy, ending);
     });
@@ -224,8 +249,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       world,
       clock,
       ownNode: node,
-      main: async (ports, start) =>
-        start > 1
+      main: async (ports, starts) =>
+        starts > 1
           ? undefined
           : main(ports, {
               config,
@@ -262,6 +287,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     void journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now() + agent.clockAheadMs, by, event });
   const onEvent = (event: RunEvent, line: string): void => {
     print('agent', line);
+    if (event.type === 'run.paused' && event.code === 'node.drained' && scenario.drain !== undefined)
+      handovers.push(captureHandover(world, scenario.drain, journal.length));
     recordEvent(scenario.ownNode, event);
     fire(triggers.onRunEvent(event));
   };
@@ -275,7 +302,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
 
   fire(triggers.atStart());
   agent.start();
-  const ending = await clock.drive(agent.done, options.limitMs ?? dayMs).catch((error: unknown): ScenarioEnding => {
+  const ending = await clock.drive(agent.done, options.limitMs ?? getTimeLimitMs(scenario)).catch((error: unknown): ScenarioEnding => {
     if (!(error instanceof SimulationStuckError)) throw error;
     if (waiting !== undefined) return waiting;
     return { kind: world.node(scenario.ownNode).power === 'off' ? 'away' : 'stuck', why: error.message };
@@ -294,6 +321,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     endMs: clock.now(),
     stuck: ending.kind === 'stuck',
     startsMs,
+    handovers,
     admission: { isTimer: scenario.trigger === 'timer', approvals },
     config: configSchema.parse(scenario.config),
     onDisk: {
@@ -324,6 +352,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     writes: agent.disk.writes,
     tookMs: clock.elapsed(),
   };
+}
+
+/** A node may stay drained for days, so the delays of a drain scenario do not count towards the time limit. */
+function getTimeLimitMs({ drain, do: actions }: Scenario): number {
+  return dayMs + (drain === undefined ? 0 : actions.reduce((sum, { when }) => sum + when.afterMs, 0));
 }
 
 function formatElapsedTime(ms: number): string {

@@ -25,6 +25,8 @@ export interface Scenario {
   readonly ownNode: string;
   /** The nodes selected with `proxroll run --node`. An empty list means all nodes. */
   readonly only: readonly string[];
+  /** The node to drain with `proxroll drain`, instead of patching the cluster. */
+  readonly drain?: string;
   /** How the initial plan was approved: `shown` as with `proxroll run --plan DIGEST`, or `stored` as with `proxroll approve`. */
   readonly approved?: 'shown' | 'stored';
   /** Who starts the run. The default is an operator. */
@@ -88,6 +90,7 @@ export const scenarioSchema = z.strictObject({
   /** The nodes that have pending updates. If omitted, all nodes keep the updates of the preset world. */
   due: z.array(z.string()).optional(),
   only: z.array(z.string()).default([]),
+  drain: z.string().optional(),
   approved: z.enum(['shown', 'stored']).optional(),
   trigger: z.enum(['timer', 'operator']).optional(),
   seed: z.number().int().min(0).default(0),
@@ -109,6 +112,7 @@ export function parseScenario(text: string, file: string): Scenario {
     world,
     seed,
     only,
+    drain,
     approved,
     trigger,
     config: written,
@@ -124,7 +128,9 @@ export function parseScenario(text: string, file: string): Scenario {
   if (spec.nodes[ownNode] === undefined) throw new ScenarioFileError(`${file}: own-node: ${world} has no node ${ownNode}`);
   const config = coerceConfigValues(written) as Scenario['config'];
   const problems = [
-    ...listUnknownNames(spec, [...only, ...(due ?? [])], actionEntries, expect).map((problem) => `${file}: ${problem}`),
+    ...listUnknownNames(spec, [...only, ...(due ?? []), ...(drain === undefined ? [] : [drain])], actionEntries, expect).map(
+      (problem) => `${file}: ${problem}`,
+    ),
     ...listConfigProblems(config, ['config'], lineOf),
     ...actionEntries.flatMap(({ fields }, index) =>
       'config' in fields ? listConfigProblems(fields['config'], ['do', `${index}`, 'config'], lineOf) : [],
@@ -142,6 +148,7 @@ export function parseScenario(text: string, file: string): Scenario {
     config,
     do: actions,
     ...(chance === undefined ? {} : { chance }),
+    ...(drain === undefined ? {} : { drain }),
     ...(approved === undefined ? {} : { approved }),
     ...(trigger === undefined ? {} : { trigger }),
     expect,

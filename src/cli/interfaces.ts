@@ -165,9 +165,10 @@ export interface CliActions {
    * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
    * nodes are passed on to the service.
    *
-   * @throws CommandRefusedError if systemd rejects the start.
+   * @param request.undrain The drained node to return to service.
+   * @throws CommandRefusedError if systemd rejects the start, or if a node is drained and `undrain` does not name it.
    */
-  startService(request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'>): Promise<void>;
+  startService(request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'> & { readonly undrain?: string }): Promise<void>;
   /**
    * Checks whether `proxroll.service` is active. The run's journal cannot answer this, because it still says "running" after the process
    * has died.

@@ -31,6 +31,7 @@ import { addStatusCommand } from './commands/status.ts';
 import { formatUnknownCommand } from './unknown-command.ts';
 import { addUpdatesCommand } from './commands/updates.ts';
 import { addExplainSkipsCliCommand } from './commands/why-not.ts';
+import { addDrainCommands } from './commands/drain.ts';
 
 const exitCodes = Object.entries(Exit)
   .map(([word, code]) => `${code} ${word}`)
@@ -93,6 +94,7 @@ export function buildCliProgram(session: CliSession): Command {
     addPauseAndStopCommands,
     addCancelCommands,
     addHoldCommands,
+    addDrainCommands,
     addGuestsCommand,
     addUnifiDevicesCliCommand,
     addSshKeyAndTrustCliCommands,
@@ -128,7 +130,7 @@ const commandGroups: readonly (readonly [title: string, commands: readonly strin
   ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
   ['During a run', ['status', 'pause', 'resume', 'cancel', 'loans']],
   ['After a run', ['report', 'history', 'bundle']],
-  ['Skip a node', ['hold', 'unhold']],
+  ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold']],
   ['Patch guests and other machines', ['guests', 'devices', 'key', 'trust']],
   ['Settings and monitoring', ['config', 'notify', 'page', 'metrics', 'service']],
   ['Try it without risk', ['demo', 'rehearse']],

@@ -12,6 +12,7 @@ import type { RunCommandOutcome } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { getOutcomeExitCode } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
+import { findDrainedNode } from '../engine/journal/drained-node.ts';
 
 /**
  * Executes the run as `proxroll.service`.
@@ -51,7 +52,8 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   // If the run was cancelled while its pause notification was being sent, the service continues in order to carry out the cancellation.
   if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, operator);
   // A pause that the operator requested must not mark the unit as failed.
-  const exit = outcome.kind === 'paused' && outcome.state.paused?.code === 'asked' ? Exit.ok : getOutcomeExitCode(outcome);
+  const code = outcome.kind === 'paused' ? outcome.state.paused?.code : undefined;
+  const exit = code === 'asked' || code === 'node.drained' ? Exit.ok : getOutcomeExitCode(outcome);
   if (exit !== Exit.ok) write('info', formatExitCodeNote(exit));
   return exit;
 }
@@ -88,6 +90,12 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
       return { level: 'warning', text: formatHoldStatus(outcome.hold) };
     case 'needs-operator': {
       const { run, paused } = outcome.state;
+      const { node } = findDrainedNode(outcome.state) ?? {};
+      if (node !== undefined)
+        return {
+          level: 'warning',
+          text: `nothing was started: ${node} is drained for manual maintenance; when the work is done: proxroll undrain ${node}`,
+        };
       return {
         level: 'err',
         text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.what ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,

@@ -62,6 +62,11 @@ export class CliSession {
     this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew, accept }) };
   }
 
+  /** Makes the plans and runs of this invocation drain the node instead of patching the cluster. */
+  setNodeToDrain(node: string): void {
+    this.globals = { ...this.globals, drain: node };
+  }
+
   /** Returns the options of this invocation that affect the run, which excludes `--debug`. */
   buildRunRequest(nodes: readonly string[]): RunRequest {
     const { configFile, stages, rebootOnly, renew } = this.globals;

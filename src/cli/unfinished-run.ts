@@ -5,6 +5,8 @@ import { maxRecentRunsToInspect } from '../engine/journal/stored-runs.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
+import { findDrainedNode, type DrainedNode } from '../engine/journal/drained-node.ts';
+import { CommandRefusedError } from './errors.ts';
 
 /**
  * Returns the newest run that has neither finished nor been cancelled.
@@ -65,11 +67,34 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   const toBlockingRun = (exit: ExitCode, what: string, seen: string, next: string): BlockingRun => {
     return { finding: { ...lockFindingFields, severity: 'blocker', what: `run ${state.run} ${what}`, seen, next }, exit, state };
   };
+  const drained = findDrainedNode(state);
+  if (drained !== undefined)
+    return { finding: { ...lockFindingFields, severity: 'blocker', ...describeDrainedBlocker(drained) }, exit: Exit.paused, state };
   if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
   const { what = 'reason unknown', next = resumeOrCancelHint } = state.paused ?? {};
   const cancelHint = mentionsCancelCommand(next) ? '' : ', or cancel it: proxroll cancel';
   return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
+}
+
+function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'what' | 'seen' | 'next'> {
+  return {
+    what: `${node} is drained for manual maintenance`,
+    seen: '',
+    next: `when the work on ${node} is done: proxroll undrain ${node}`,
+  };
+}
+
+/**
+ * Refuses to resume a run that is waiting for `proxroll undrain`, unless that command names its node.
+ *
+ * @throws CommandRefusedError
+ */
+export function assertNoOtherNodeIsDrained(state: RunState | undefined, undrain: string | undefined): void {
+  const drained = state && findDrainedNode(state);
+  if (drained === undefined || drained.node === undrain) return;
+  const { what, seen, next } = describeDrainedBlocker(drained);
+  throw new CommandRefusedError(`${what}, so the run was not resumed`, seen, next, Exit.paused);
 }
 
 /** A journal stores the advice of a pause only as text. Earlier releases called the command `abandon`. */

@@ -8,15 +8,21 @@ import type { CliActions, FollowRunResult } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { getFinishedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
+import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 
 const redrawIntervalMs = 1000;
 
-/** Shows the run's progress on `terminal` until it ends, then prints the result to stdout. */
+/**
+ * Shows the run's progress on `terminal` until it ends, then prints the result to stdout.
+ *
+ * @param isDrainExpected - If true, the command has succeeded once the run has drained its node for manual maintenance.
+ */
 export async function showRunProgressUntilEnd(
   session: CliSession,
   actions: CliActions,
   terminal: Terminal,
   json: boolean,
+  isDrainExpected = false,
 ): Promise<ExitCode> {
   const view = withAlternateScreen(terminal, createRunView(terminal, session.globals.debug));
   const interrupted = new AbortController();
@@ -43,7 +49,9 @@ export async function showRunProgressUntilEnd(
     await redrawing;
     view.end();
   }
-  return printFollowResult(session, followed, last, json);
+  const exit = printFollowResult(session, followed, last, json);
+  const isDrained = followed.kind === 'ended' && isPausedForMaintenance(followed.state);
+  return isDrainExpected && isDrained ? Exit.ok : exit;
 }
 
 async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSignal): Promise<void> {

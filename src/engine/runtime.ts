@@ -56,6 +56,15 @@ export function withoutMaintenanceWindows(runtime: Runtime): Runtime {
   return { ...runtime, config: { ...runtime.config, windows: [] } };
 }
 
+/**
+ * Returns a copy of the runtime that drains one node for manual maintenance. The node is judged as if it were about to reboot, and nothing
+ * is installed. The administrator has named the node and chosen the time, so its exclusion and the maintenance windows do not apply.
+ */
+export function createDrainRuntime(runtime: Runtime, node: string): Runtime {
+  const { config } = withoutMaintenanceWindows(createRebootOnlyRuntime(runtime));
+  return { ...runtime, config: { ...config, manualNode: node, excluded_nodes: config.excluded_nodes.filter((name) => name !== node) } };
+}
+
 export function listStageNames({ nodes, later }: Stages): readonly string[] {
   return [nodes.name, ...later.map(({ name }) => name)];
 }

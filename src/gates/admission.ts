@@ -27,6 +27,10 @@ export interface OperatorTrigger {
   readonly ignoreWindows?: true;
   /** The ids of the findings to accept for this run (`--accept`). */
   readonly accept?: readonly string[];
+  /** If this is set, a new run only drains this node for manual maintenance (`proxroll drain`). */
+  readonly drain?: string;
+  /** The node whose manual maintenance the operator ends (`proxroll undrain`). */
+  readonly undrain?: string;
 }
 
 /** The fields of an unfinished run that are needed to decide whether it may resume. */
@@ -34,6 +38,8 @@ export interface UnfinishedRun {
   readonly phase: string;
   readonly paused?: { readonly code: PauseCode };
   readonly cancelling?: object | undefined;
+  /** Set while the run is waiting for `proxroll undrain` of this node. */
+  readonly drainedNode?: string | undefined;
   /** Set if the timer started the run, and undefined if an operator did. */
   readonly trigger?: 'timer';
   /** The digest of the plan that was approved or requested when the run started. */
@@ -104,6 +110,7 @@ export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
     if (hold !== undefined) return { kind: 'held', hold };
     if (run !== undefined && pausedRunNeedsOperator(run)) return { kind: 'needs-operator' };
   }
+  if (run !== undefined && mustStayDrained(trigger, run)) return { kind: 'needs-operator' };
   // A run that already has a plan may resume, because it rechecks the maintenance window and any blocking problems before each machine.
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
@@ -118,6 +125,12 @@ export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
   if (triggerRequiresPlanApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
     return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
   return { kind: 'admit' };
+}
+
+/** Someone may be working on a drained node, so only `proxroll undrain` of that node or a cancellation may end its maintenance. */
+function mustStayDrained(trigger: RunTrigger, { drainedNode, cancelling }: UnfinishedRun): boolean {
+  if (drainedNode === undefined || cancelling !== undefined) return false;
+  return trigger.kind !== 'operator' || trigger.undrain !== drainedNode;
 }
 
 /**

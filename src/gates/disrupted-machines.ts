@@ -18,8 +18,8 @@ import { valueOrDefault } from '../model/query-result.ts';
 import type { DisruptedMachine } from '../model/run/disruption.ts';
 import { listGuestsToStopForStorageOutage } from './storage-outage.ts';
 
-/** These steps are only planned once it is certain that the node will reboot. */
-const rebootStepKinds: readonly NodeStepKind[] = ['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot'];
+/** These steps are only planned once it is certain that the node will reboot, or be handed over for manual maintenance. */
+const rebootStepKinds: readonly NodeStepKind[] = ['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot', 'manual'];
 const disruptingNodeStepKinds: readonly NodeStepKind[] = ['maintenance-on', 'drain', 'upgrade', ...rebootStepKinds];
 
 /**

@@ -51,7 +51,9 @@ const helps: readonly [argv: string, text: string][] = [
       bundle <run>      archive a run for a bug report, with names, addresses and
                         secrets removed
 
-    Skip a node:
+    Work on a node, or skip it:
+      drain <node>      empty a node, so that you can work on it or power it off
+      undrain <node>    verify a drained node, and bring its guests back
       hold [node]       exclude a node from runs until you release it
       unhold [node]     release a node that was put on hold
 

@@ -378,7 +378,9 @@ export class SimulatedProgram {
 
 /** Picks the options of the run request that the simulated service is started with. */
 function listForwardedOptions(request: string): readonly string[] {
-  return request.split(' ').filter((word, index, words) => word === '--now' || word === '--accept' || words[index - 1] === '--accept');
+  return request
+    .split(' ')
+    .filter((word, index, words) => word === '--now' || [word, words[index - 1]].some((one) => one === '--accept' || one === '--drain'));
 }
 
 function stream(write: (text: string) => void): NodeJS.WriteStream {

@@ -49,5 +49,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);
   if (outcome.kind === 'blocked') life.say(`nothing was started: ${outcome.findings.filter(isBlockingFinding).length} findings against it`);
   if (outcome.kind === 'held') life.say(formatHoldStatus(outcome.hold));
-  return toAgentExit(outcome);
+  const exit = toAgentExit(outcome);
+  if (outcome.kind === 'needs-operator' && exit.drainedNode !== undefined) life.say(`nothing was started: ${exit.drainedNode} is drained`);
+  return exit;
 };

@@ -22,6 +22,7 @@ import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '.
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import {
+  createDrainRuntime,
   createRebootOnlyRuntime,
   restrictRuntimeToStages,
   listStageNames,
@@ -46,17 +47,19 @@ import {
   buildPreflightCheckScope,
 } from './plan-cluster.ts';
 import { CommandRefusedError } from '../errors.ts';
-import { findBlockingRun } from '../unfinished-run.ts';
+import { assertNoOtherNodeIsDrained, findBlockingRun } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { createStoredRunActions } from './stored-run-actions.ts';
 import { createHoldActions } from './hold-actions.ts';
 import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
+import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
-  const adjusted = globals.rebootOnly === true ? createRebootOnlyRuntime(fullRuntime) : fullRuntime;
+  const base = globals.drain === undefined ? fullRuntime : createDrainRuntime(fullRuntime, globals.drain);
+  const adjusted = globals.rebootOnly === true ? createRebootOnlyRuntime(base) : base;
   const selected = globals.stages === undefined ? adjusted : limitToNamedStages(adjusted, globals.stages);
   const runtime = { ...selected, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
   const { store, shell, clock } = runtime.ports;
@@ -125,7 +128,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
           }),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => listener.flush(getStopSignal().aborted),
-    startService: async (request) => {
+    startService: async ({ undrain, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
@@ -135,14 +138,17 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
           'give an absolute path that contains no spaces or quotes',
         );
       await assertTimerIsNotWaiting();
+      assertNoOtherNodeIsDrained(await findUnfinishedRun(store), undrain);
       await saveRunRequest(store, { ...requestOptions, ...request });
       try {
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
         // the resumed run.
         await clearControlRequest(store);
         await saveRequestingUser(store, caller);
+        await saveUndrainRequest(store, undrain);
         await startUnit();
       } catch (error) {
+        if (undrain !== undefined) await saveUndrainRequest(store, undefined);
         await deleteUnusedRunRequest(store, warn);
         // The saved user name is cleared, so that the next start of the service is not attributed to this user.
         await saveRequestingUser(store, undefined).catch((failure: unknown) =>

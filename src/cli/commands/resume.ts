@@ -35,7 +35,13 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
       else if (now && state.ignoreWindows !== true)
         session.printNotice('The run is in progress, so --now has no effect. If it pauses, repeat this command.');
-      session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+      session.exit = await showRunProgressUntilEnd(
+        session,
+        actions,
+        session.environment.err,
+        json === true,
+        state.drainedAtMs === undefined,
+      );
     });
 }
 

@@ -5,6 +5,7 @@ import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 
 export function addPauseAndStopCommands(program: Command, session: CliSession): void {
   program
@@ -48,7 +49,12 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
     });
   if (state === undefined) session.printNotice('No run is in progress.');
   else {
-    session.printNotice(`proxroll: run ${state.run} was interrupted; continue it: proxroll resume, or cancel it: proxroll cancel`);
+    const { node } = findDrainedNode(state) ?? {};
+    session.printNotice(
+      node === undefined
+        ? `proxroll: run ${state.run} was interrupted; continue it: proxroll resume, or cancel it: proxroll cancel`
+        : `proxroll: nothing is running, but ${node} is drained; when the work is done: proxroll undrain ${node}`,
+    );
     session.exit = Exit.paused;
   }
 }

@@ -30,6 +30,7 @@ interface RunOptions extends NodeAndStageFilterOptions {
   readonly accept?: readonly string[];
   readonly yes?: true;
   readonly service?: true;
+  readonly drain?: string;
   readonly json?: true;
 }
 
@@ -46,6 +47,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON; needs --yes or --dry-run')
     .addOption(new Option('--service', 'execute the run in this process, as proxroll.service does').hideHelp())
+    .addOption(new Option('--drain <node>', 'with --service: drain this node instead of patching').hideHelp().implies({ service: true }))
     .action(async (options: RunOptions) => {
       session.setRunScope(options);
       if (options.service) {
@@ -56,8 +58,8 @@ export function addRunCommand(program: Command, session: CliSession): void {
     });
 }
 
-function toTrigger({ plan, now, accept }: RunOptions): OperatorTrigger {
-  return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now, accept }) };
+function toTrigger({ plan, now, accept, drain }: RunOptions): OperatorTrigger {
+  return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now, accept, drain }) };
 }
 
 async function dryRun(session: CliSession, options: RunOptions): Promise<void> {

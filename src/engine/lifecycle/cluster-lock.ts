@@ -22,6 +22,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import type { Runtime } from '../runtime.ts';
 import { retryTransientErrors, type RetryOptions } from '../steps/waiting.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 export interface ClusterLock {
   /**
@@ -74,6 +75,7 @@ export async function acquireClusterLock(
         run,
         bootId: getNodeBootId(cluster, cluster.ownNode),
         sinceMs: clock.now(),
+        ...omitUndefined({ manualNode: runtime.config.manualNode }),
       });
       return { kind: 'taken', lock: createLockHandle(localShell, run) };
     },
@@ -132,6 +134,8 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
     await takeFolder(localShell);
     return undefined;
   }
+  // Nothing refreshes the lock while a node is drained for manual maintenance, so its age says nothing.
+  if (holder !== 'free' && holder.manualNode !== undefined) return formatLockHolder(holder);
   await expireStaleClusterLock(localShell);
   await clock.sleep(expiryDelayMs);
   if ((await takeFolder(localShell)) === 'taken') return undefined;
@@ -183,5 +187,6 @@ function createLockHandle(localShell: HostShell, run: string): ClusterLock {
 }
 
 export function formatLockHolder(holder: ClusterLockHolder): string {
-  return `run ${holder.run} on ${holder.node}, since ${new Date(holder.sinceMs).toISOString().replace('T', ' ').slice(0, 16)} UTC`;
+  const purpose = holder.manualNode === undefined ? '' : ` (manual maintenance of ${holder.manualNode})`;
+  return `run ${holder.run} on ${holder.node}${purpose}, since ${new Date(holder.sinceMs).toISOString().replace('T', ' ').slice(0, 16)} UTC`;
 }

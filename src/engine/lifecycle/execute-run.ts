@@ -25,8 +25,10 @@ import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
-import { endAllDisruptions } from '../safety/disruptions.ts';
+import { endAllDisruptions, endDisruptionsOfEvacuatedGuests } from '../safety/disruptions.ts';
 import { endSilences, keepSilencesAlive } from '../alertmanager/silences.ts';
+import { findDrainedNode } from '../journal/drained-node.ts';
+import { withUndrainAdvice } from './undrain-request.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunOutcome =
@@ -39,7 +41,7 @@ export type RunOutcome =
   | { readonly kind: 'busy'; readonly holder: string }
   /** The scheduled run was not started, because an administrator has put the cluster on hold. */
   | { readonly kind: 'held'; readonly hold: ClusterHold }
-  /** The timer did not resume this paused run, because it needs an operator's decision. */
+  /** The timer did not resume this paused run, because it needs an operator's decision; or the run is waiting for `proxroll undrain`. */
   | { readonly kind: 'needs-operator'; readonly state: RunState }
   /** A scheduled run was cancelled while it was still waiting for a blocking problem to clear. */
   | { readonly kind: 'wait-cancelled' };
@@ -147,7 +149,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   await context.record({
     type: 'run.paused',
     code: pause.code,
-    ...pause.reason,
+    ...withUndrainAdvice(pause.reason, context.state()),
     ...omitUndefined({
       step: inFlight?.step.id,
       by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,
@@ -168,7 +170,8 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
  */
 async function endDisruptionsAtPause(context: RunContext): Promise<void> {
   try {
-    await endAllDisruptions(context, 'paused');
+    if (findDrainedNode(context.state()) === undefined) await endAllDisruptions(context, 'paused');
+    else await endDisruptionsOfEvacuatedGuests(context);
     await runHooksAfterRun('paused', context);
   } catch (error) {
     if (!(error instanceof ProcessStoppedError)) throw error;

@@ -18,11 +18,13 @@ export interface RunRequest {
   readonly stages?: readonly string[];
   readonly ignoreWindows?: true;
   readonly accept?: readonly string[];
+  /** The node to drain for manual maintenance. */
+  readonly drain?: string;
 }
 
-/** Returns the arguments for `proxroll run`. All of them except `--now`, `--accept` and `--plan` are also valid for `proxroll plan`. */
+/** Returns the arguments for `proxroll run`. All of them except `--now`, `--accept`, `--drain` and `--plan` are also valid for `proxroll plan`. */
 export function buildRunCliArguments(request: RunRequest): readonly string[] {
-  const { nodes, plan, configFile, debug, rebootOnly, renew, stages = [], ignoreWindows, accept = [] } = request;
+  const { nodes, plan, configFile, debug, rebootOnly, renew, stages = [], ignoreWindows, accept = [], drain } = request;
   return [
     ...(configFile === undefined ? [] : ['-c', configFile]),
     ...(debug === true ? ['-d'] : []),
@@ -32,6 +34,7 @@ export function buildRunCliArguments(request: RunRequest): readonly string[] {
     ...(renew === true ? ['--renew'] : []),
     ...(ignoreWindows === true ? ['--now'] : []),
     ...accept.flatMap((id) => ['--accept', id]),
+    ...(drain === undefined ? [] : ['--drain', drain]),
     ...(plan === undefined ? [] : ['--plan', plan]),
   ];
 }

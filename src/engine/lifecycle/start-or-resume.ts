@@ -32,11 +32,20 @@ import {
   removeResumeMarker,
 } from '../journal/stored-runs.ts';
 import { wrapShellToAbortQueriesOnStop } from '../steps/unresponsive-hosts.ts';
-import { restrictRuntimeToStages, createRebootOnlyRuntime, withoutMaintenanceWindows, type Runtime, type Stages } from '../runtime.ts';
+import {
+  createDrainRuntime,
+  restrictRuntimeToStages,
+  createRebootOnlyRuntime,
+  withoutMaintenanceWindows,
+  type Runtime,
+  type Stages,
+} from '../runtime.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
+import { findDrainedNode } from '../journal/drained-node.ts';
+import { readAndClearUndrainRequest, withUndrainAdvice } from './undrain-request.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -69,23 +78,53 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
 
 async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { store } = runtime.ports;
-  const { trigger } = options;
+  const undrain = await readAndClearUndrainRequest(store);
+  const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
   const hold = await readClusterHoldForScheduledRun(trigger, runtime);
   const unfinished = await findUnfinishedRun(store);
-  const run = unfinished === undefined ? undefined : { ...unfinished, cancelling: await readCancelRequest(store) };
+  const drainedNode = unfinished && findDrainedNode(unfinished)?.node;
+  const run = unfinished === undefined ? undefined : { ...unfinished, drainedNode, cancelling: await readCancelRequest(store) };
+  // A process that died while it was pausing has left the resume marker behind, which would start the service after every boot.
+  if (run?.drainedNode !== undefined && run.cancelling === undefined) await removeStaleResumeMarker(store);
   const verdict = admitRun({ trigger, config: runtime.config, hold, run });
   if (verdict.kind === 'held') return verdict;
   if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
-  if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resumeRun(runtime, options, unfinished, true);
+  if (unfinished !== undefined && (await isCancelled(store, unfinished)))
+    return resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, true);
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) {
     await releaseLeftoverClusterLock(runtime, ended);
     return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
   }
   const admitted = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
-  return unfinished === undefined
-    ? beginRun(admitted, options)
-    : resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);
+  if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);
+  if (trigger.kind === 'timer') return beginRun(admitted, options);
+  // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
+  if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);
+  return beginRun(withManualNode(admitted, trigger.drain), trigger.drain === undefined ? options : { ...options, only: [trigger.drain] });
+}
+
+function withManualNode(runtime: Runtime, node: string | undefined): Runtime {
+  return node === undefined ? runtime : createDrainRuntime(runtime, node);
+}
+
+function refuseUndrain(node: string): RunOutcome {
+  const next = 'to see how the last run ended: proxroll status';
+  return {
+    kind: 'blocked',
+    findings: [{ check: 'lock', severity: 'blocker', subject: node, what: `${node} is not drained`, seen: '', next }],
+  };
+}
+
+/** Lists the settings that the journal records. A drain run sets `upgrade` and `reboot` only for its checks, so they would be misleading. */
+function listRunSettings({ config }: Runtime): readonly string[] {
+  return listChangedSettings(config.manualNode === undefined ? config : { ...config, upgrade: 'full', reboot: 'when-needed' });
+}
+
+/** Returns the fields of the `run.began` event that mark a run which installs nothing. */
+function describeRunKind({ config: { manualNode, upgrade, reboot } }: Runtime): Pick<RunState, 'manualNode' | 'rebootOnly'> {
+  if (manualNode !== undefined) return { manualNode };
+  return upgrade === 'none' ? { rebootOnly: reboot === 'always' ? 'all' : 'due' } : {};
 }
 
 function createBusyFinding(holder: string): Finding {
@@ -102,8 +141,8 @@ async function isCancelled(store: StateStore, { phase }: RunState): Promise<bool
 }
 
 /** Applies the options that the run was originally started with, which override the options of the process that resumes it. */
-function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages }: RunState): Runtime {
-  const adjusted = reboots === 'all' ? createRebootOnlyRuntime(runtime) : runtime;
+function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages, manualNode }: RunState): Runtime {
+  const adjusted = reboots === 'all' ? createRebootOnlyRuntime(runtime) : withManualNode(runtime, manualNode);
   return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictRuntimeToStages(adjusted, stages);
 }
 
@@ -136,12 +175,10 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
       ...omitUndefined({ stages: runtime.onlyStages, approved: decision.approved, by: options.by }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
       ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
-      ...(runtime.config.upgrade === 'none'
-        ? { rebootOnly: runtime.config.reboot === 'always' ? ('all' as const) : ('due' as const) }
-        : {}),
+      ...describeRunKind(runtime),
       ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),
       findings,
-      settings: listChangedSettings(runtime.config),
+      settings: listRunSettings(runtime),
     };
     const journal = await Journal.begin(store, clock, began);
     journal.listen(options.onEvent);
@@ -172,7 +209,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
     ready = await waitForClusterAndLock(runtime, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    await journal.record({ type: 'run.paused', code: error.code, ...error.reason });
+    await journal.record({ type: 'run.paused', code: error.code, ...withUndrainAdvice(error.reason, journal.state) });
     if (toCancel) await clearControlRequest(store);
     await removeResumeMarker(store);
     return { kind: 'paused', state: journal.state };
@@ -183,7 +220,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttempt(store);
     if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
-    const settings = listChangedSettings(runtime.config);
+    const settings = listRunSettings(runtime);
     const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
     const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
     await journal.record({
@@ -217,14 +254,15 @@ function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
 }
 
 /**
- * Runs `work` and then releases the cluster lock, with two exceptions:
+ * Runs `work` and then releases the cluster lock, with three exceptions:
  *
  * - If the local node is rebooting, the lock is kept so that no other run starts before the node is back.
+ * - If a node is drained for manual maintenance, the lock is kept so that proxroll on other nodes starts nothing meanwhile.
  * - If `work` throws, the lock is left to expire, because the last command (such as a reboot) may still take effect.
  */
 async function runThenReleaseLock(store: StateStore, lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
   const outcome = await work();
-  if (outcome.kind === 'leaving') return outcome;
+  if (outcome.kind === 'leaving' || (outcome.kind === 'paused' && findDrainedNode(outcome.state) !== undefined)) return outcome;
   await lock.release();
   // The marker of an ended run is removed last. If this process dies before the release, the marker makes the next one release the lock.
   if (outcome.kind !== 'paused') await removeResumeMarker(store);

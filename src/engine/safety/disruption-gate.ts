@@ -14,7 +14,15 @@ import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { wrapQueryErrorAsStepNotStarted } from '../steps/transient-errors.ts';
 import { retractRunWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 
-const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'restart-ceph', 'shut-down', 'shut-guests', 'roll-back']);
+const disruptiveSteps: ReadonlySet<string> = new Set([
+  'reboot',
+  'restart',
+  'restart-ceph',
+  'shut-down',
+  'shut-guests',
+  'roll-back',
+  'manual',
+]);
 
 /** How long to wait until nothing depends on the machine. Ten minutes are enough for another node to reboot or a DNS server to restart. */
 const timeoutMs = 10 * 60_000;

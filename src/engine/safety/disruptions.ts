@@ -19,6 +19,8 @@ import { minutesToMs } from '../steps/step-limits.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
+import type { HookSubject } from '../../model/run/hook.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 
 const maxClusterStateAgeMs = 60_000;
 const guestNameTimeoutMs = 60_000;
@@ -108,6 +110,20 @@ export function endTurnDisruptions(turn: string, outcome: DisruptionOutcome, con
 export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 'cancelled'): Promise<void> {
   const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
   await warnAboutFailedHooks(await onDisruptionsEnd((turn) => outcome ?? getTurnOutcome(turn, context), context), context);
+}
+
+/**
+ * Runs the "after" hooks of the guests that have left a drained node and are running again. The hooks of the node, and of the guests that
+ * are down with it, stay due until `proxroll undrain`. All silences end, because no process renews them while the node is drained.
+ *
+ * @throws ProcessStoppedError if this process is stopped.
+ */
+export async function endDisruptionsOfEvacuatedGuests(outer: RunContext): Promise<void> {
+  const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
+  const down = listVmidsAwaitingStart(context.state().loans);
+  await endSilences(() => 'paused', context);
+  const isRunning = (subject: HookSubject) => subject.kind === 'guest' && down.every((vmid) => vmid !== subject.guest?.vmid);
+  await warnAboutFailedHooks(await runAfterHooks((subject) => (isRunning(subject) ? 'success' : undefined), context), context);
 }
 
 /** Returns whether the finished update of a node or machine succeeded or failed. `turn` is the display name of that node or machine. */

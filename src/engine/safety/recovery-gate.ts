@@ -71,13 +71,19 @@ function getBaselines(turn: string, context: RunContext): readonly GuestHealthBa
  * Waits until the guests that were restarted while patching a node or machine pass the same health probes as before.
  *
  * @param turn - The name of that node or machine.
+ * @param stoppedVmids - The guests that are meant to be down for now.
  * @throws PauseError if the guests do not recover in time, or if a user asks for a pause.
  * @throws CancelRequestedError if a user cancels the run.
  */
-export async function waitForRestartedGuestsOrPause(turn: string, context: RunContext): Promise<void> {
+export async function waitForRestartedGuestsOrPause(
+  turn: string,
+  context: RunContext,
+  stoppedVmids: readonly number[] = [],
+): Promise<void> {
   const { clock } = context.runtime.ports;
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
-  const baselines = getBaselines(turn, context).filter(({ vmid }) => !context.state().acceptedDown.includes(vmid));
+  const ignored = [...context.state().acceptedDown, ...stoppedVmids];
+  const baselines = getBaselines(turn, context).filter(({ vmid }) => !ignored.includes(vmid));
   const beganMs = clock.elapsed();
   let warning: WarningEvent | undefined;
   const problems = await waitForRecovery(buildGuestRecoveryProbeTargets(baselines, context), timeoutMs, context, async (open) => {

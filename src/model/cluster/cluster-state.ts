@@ -175,6 +175,8 @@ export interface ClusterLockHolder {
   readonly run: string;
   readonly bootId: string;
   readonly sinceMs: number;
+  /** The node that the run drains for manual maintenance. No other node may take over such a lock, however old it is. */
+  readonly manualNode?: string | undefined;
 }
 
 /** Returns the node with this name. A missing node is a bug in the caller. */

@@ -72,6 +72,8 @@ export type MakeKernelDefaultStep = StepWithKind<'keep-kernel'>;
 /** Waits until the node is as healthy as it was before it was patched. */
 export interface WaitForNodeRecoveryStep extends StepWithKind<'rejoin'> {
   readonly before: NodeHealthBaseline;
+  /** True if the node returns from manual maintenance, where the administrator may have changed it on purpose. */
+  readonly isManual?: true;
 }
 export type UnsetNooutStep = StepWithKind<'protect-off'>;
 /** Restarts Ceph daemons that run old code: one monitor, manager or metadata server, or all OSDs of the node. */

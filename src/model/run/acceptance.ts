@@ -16,6 +16,7 @@ export type AcceptableFindingKind =
   | 'degraded-pool'
   | 'multipath'
   | 'ceph-daemon'
+  | 'kernel-errors'
   | 'dkms'
   | 'backup'
   | 'package-versions';

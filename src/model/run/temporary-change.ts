@@ -105,6 +105,12 @@ export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
   return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
 }
 
+/** Lists the guests that the run will start once their node is back, unless the node starts them itself. */
+export function listVmidsAwaitingStart(changes: readonly TemporaryChange[]): readonly number[] {
+  const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];
+  return changes.flatMap((change) => ('vmid' in change && kinds.includes(change.kind) ? [change.vmid] : []));
+}
+
 /** Returns the arguments of `ceph osd set-group` and `ceph osd unset-group` for a `noout` change. */
 export function listNooutTargets({ node, osds }: Extract<TemporaryChange, { kind: 'noout' }>): readonly string[] {
   return osds?.map((id) => `osd.${id}`) ?? [node];

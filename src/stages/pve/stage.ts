@@ -20,7 +20,8 @@ export const pveStage: NodePatchStage = {
   check: (cluster, config, { accepted = [], ...scope }) => {
     // `scope.loans` (the run's temporary changes) is set only when an unfinished run is checked. The advice must then name `proxroll
     // resume` instead of `proxroll run`.
-    const command = scope.loans === undefined ? 'run' : 'resume';
+    const start = config.manualNode === undefined ? 'run' : (`drain ${config.manualNode}` as const);
+    const command = scope.loans === undefined ? start : 'resume';
     return applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
   },
   listRefreshes: (seen, config, only) => {

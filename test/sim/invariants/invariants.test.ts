@@ -177,6 +177,7 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
     endMs: startMs + endHours * 3_600_000,
     stuck: endHours > 0,
     startsMs: [startMs],
+    handovers: [],
     admission: { isTimer: false, approvals: [] },
     onDisk: {
       by: 'pve1',

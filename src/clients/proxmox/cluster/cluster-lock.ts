@@ -67,7 +67,13 @@ async function runIgnoringMissingFile(hostShell: HostShell, command: ShellComman
   if (result.exitCode !== 0 && !isFileNotFound(result)) throw new CommandFailedError(hostShell.host.name, command.argv, result);
 }
 
-const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.string(), sinceMs: lenientNumberSchema });
+const holderSchema = z.object({
+  node: z.string(),
+  run: z.string(),
+  bootId: z.string(),
+  sinceMs: lenientNumberSchema,
+  manualNode: z.string().optional(),
+});
 
 /**
  * Reads the file that names the lock holder, or returns `free` if there is none. The result is only a hint: the file is written after the

@@ -31,6 +31,7 @@ import { checkBackupServer, checkRunningTasks } from './nodes/tasks.ts';
 import { checkOutdatedProcesses, checkFailedUnits, checkEssentialNodeServices } from './nodes/services.ts';
 import { checkCorosyncConfig, checkNodeClocksInSync, checkPveVersions } from './cluster/consistency.ts';
 import { checkNodeHoldFiles, checkLeftoverSystemdUnits, checkClusterLock, checkMaintenanceWindow } from './cluster/start-conditions.ts';
+import { runCheckForDrain } from './drain-checks.ts';
 
 export type { PreflightScope } from './check-context.ts';
 
@@ -93,6 +94,9 @@ export type CheckName = (typeof preflightChecks)[number][0];
  */
 export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {
   const context = createPreflightContext(cluster, config, scope);
-  const findings = preflightChecks.flatMap(([name, runCheck]) => [runCheck(context)].flat().map((draft) => ({ check: name, ...draft })));
+  const findings = preflightChecks.flatMap(([name, runCheck]) => {
+    const drafts = context.manualNode === undefined ? [runCheck(context)].flat() : runCheckForDrain(name, runCheck, context);
+    return drafts.map((draft) => ({ check: name, ...draft }));
+  });
   return addStorageConsumerWarnings(findings, cluster);
 }

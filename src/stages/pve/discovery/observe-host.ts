@@ -178,8 +178,11 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
       ? await runQueries(target, { serverTasks: backupServerTasksQuery })
       : {}),
     rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
-    // An expired hold is ignored.
-    hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
+    // An expired hold is ignored. So is the hold of a node in manual maintenance, which would keep its own guests from returning.
+    hold:
+      target.host.name === config.manualNode
+        ? knownValue('none')
+        : mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
     versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
     ...(installed.known ? { hasCephServerPackages: installed.value['ceph-base'] !== undefined } : {}),
     // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.

@@ -12,6 +12,7 @@ import {
   fastRebootLabels,
   buildNodeStepId,
   type NodeHealthBaseline,
+  type NodeStepKind,
   type Step,
 } from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -141,6 +142,47 @@ export function planStepsAfterUpgrade(
     });
   }
   return [...steps, ...planCleanUp(name, before, cluster, config)];
+}
+
+/** Plans the steps that empty a node and hand it over for manual maintenance. */
+export function planStepsUpToManualMaintenance(name: string, cluster: ClusterState): readonly Step[] {
+  const osds = listNodeOsds(cluster, name).length;
+  const protect: Step = {
+    id: buildNodeStepId(name, 'protect'),
+    kind: 'protect',
+    node: name,
+    why: `${pluralize(osds, 'OSD')} may be down during the maintenance`,
+  };
+  return [
+    ...planDrainSteps(name, cluster, 'manual maintenance'),
+    ...(osds === 0 ? [] : [protect]),
+    { id: buildNodeStepId(name, 'manual'), kind: 'manual', node: name, why: 'the last safety checks come first' },
+  ];
+}
+
+/**
+ * Plans the steps that verify a node after manual maintenance and return it to service.
+ *
+ * @param earlier The steps that drained the node. They decide what has to be undone, because HA or Ceph may have changed in the meantime.
+ */
+export function planStepsAfterManualMaintenance(name: string, earlier: readonly Step[], before: NodeHealthBaseline): readonly Step[] {
+  const undo = (done: NodeStepKind, kind: 'protect-off' | 'maintenance-off'): readonly Step[] =>
+    earlier.some((step) => step.kind === done)
+      ? [{ id: buildNodeStepId(name, kind), kind, node: name, why: 'undoing a temporary change' }]
+      : [];
+  return [
+    {
+      id: buildNodeStepId(name, 'rejoin'),
+      kind: 'rejoin',
+      node: name,
+      why: 'comparing it with its state before the drain',
+      before,
+      isManual: true,
+    },
+    ...undo('protect', 'protect-off'),
+    ...undo('maintenance-on', 'maintenance-off'),
+    { id: buildNodeStepId(name, 'return'), kind: 'return', node: name, why: 'the maintenance is over' },
+  ];
 }
 
 function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: Config): KernelTrialBoot | undefined {

@@ -7,7 +7,7 @@ import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
-import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
+import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import {
   getNoUpgradeSkipReason,
   type GuestEvacuation,
@@ -26,12 +26,18 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
-import { getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
-import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from './node-steps.ts';
+import { buildNodeHealthBaseline, getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
+import {
+  planStepsAfterManualMaintenance,
+  planStepsUpToManualMaintenance,
+  planStepsAfterUpgrade,
+  planStepsUpToAndIncludingUpgrade,
+} from './node-steps.ts';
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
 import { describeStaleReplicas } from './stale-replicas.ts';
 import { formatSkippedUpdates } from '../../../model/cves/security-selection.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -39,6 +45,7 @@ import { formatSkippedUpdates } from '../../../model/cves/security-selection.ts'
  * @param only The nodes that the user selected. An empty list means all nodes.
  */
 export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
+  if (config.manualNode !== undefined) return buildDrainPlan(config.manualNode, cluster, config);
   const tracks: NodePlan[] = [];
   const skipped: SkippedMachine[] = [];
   for (const node of cluster.nodes) {
@@ -51,6 +58,26 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
     }
   }
   return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(sortNodePlans(tracks, cluster.ownNode), cluster, config), left: skipped };
+}
+
+/** Plans `proxroll drain`. The plan is empty if the node is unknown or does not respond, which the checks report. */
+function buildDrainPlan(manualNode: string, cluster: ClusterState, config: Config): Plan {
+  const isReachable = cluster.nodes.some(({ name, host }) => name === manualNode && host.answered);
+  const tracks = isReachable ? [buildManualNodePlan(manualNode, cluster, config)] : [];
+  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(tracks, cluster, config), left: [], manualNode };
+}
+
+function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
+  const first = planStepsUpToManualMaintenance(name, cluster);
+  return {
+    node: name,
+    steps: [...first, ...planStepsAfterManualMaintenance(name, first, buildNodeHealthBaseline(name, cluster))],
+    set: emptyPackageSet,
+    rebootReasons: [],
+    drained: true,
+    guests: listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config)),
+    ...omitUndefined({ note: describeStaleReplicas(name, cluster, config) }),
+  };
 }
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
@@ -80,6 +107,7 @@ export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan 
  * @throws If the node is unreachable. Call `findNodeSkipReason` first.
  */
 export function buildNodePlan(name: string, cluster: ClusterState, config: Config): NodePlanResult {
+  if (name === config.manualNode) return { kind: 'track', track: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
     return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };

@@ -25,6 +25,7 @@ import {
   runParallelStepGroup,
 } from './waves.ts';
 import { endTurnDisruptions, getTurnOutcome } from '../../../engine/safety/disruptions.ts';
+import { maintainNodeManually } from './manual-turn.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -67,7 +68,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   for (const nodePlan of nodePlans) {
     await pauseBeforeNodeIfRequested(nodePlan.node, context);
     try {
-      await patchSingleNode(nodePlan.node, context, wasPaused);
+      await (nodePlan.node === config.manualNode ? maintainNodeManually : patchSingleNode)(nodePlan.node, context, wasPaused);
     } catch (error) {
       if (!(await tryAbandonNode(error, nodePlan.node, context))) throw error;
     }
@@ -123,7 +124,9 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
 async function tryAbandonNode(error: unknown, node: string, context: RunContext): Promise<boolean> {
   // Only an error that means the node cannot be drained lets the run continue without it. Any other error may affect the next node too.
   if (!(error instanceof PauseError) || getPauseCodeProperties(error.code).stuck !== true) return false;
-  const { nodesDone, steps } = context.state();
+  const { nodesDone, steps, manualNode } = context.state();
+  // A drain run that continued without its only node would finish as if it had succeeded.
+  if (node === manualNode) return false;
   const before = nodesDone.filter((done) => done.givenUp).length;
   const hasUpgradeStarted = [...steps.values()].some(
     ({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting',

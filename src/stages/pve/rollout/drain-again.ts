@@ -61,6 +61,18 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedStepGro
 }
 
 /**
+ * Repeats the drain before the node is handed over for manual maintenance. Does nothing if the first drain is still in progress.
+ *
+ * @throws PauseError
+ */
+export async function drainAgainBeforeHandover(node: string, before: PlannedStepGroup, context: RunContext): Promise<void> {
+  const drain = findStepOfKind(before, 'drain');
+  if (drain === undefined || !isStepDone(drain, context)) return;
+  const cluster = await waitForNodeFacts(node, context, freshClusterStateMaxAgeMs);
+  await executeRepeatedSteps(node, planRepeatedDrain(node, cluster, before, context), context);
+}
+
+/**
  * Puts the node back into HA maintenance mode if a pause ended that mode in the middle of a repeated drain. Otherwise the drain would wait
  * for HA guests that the HA manager has no reason to move.
  */

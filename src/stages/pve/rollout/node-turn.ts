@@ -85,12 +85,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
       freshClusterStateMaxAgeMs,
       await getMaxWaitBeforeRebootMs(node, context),
     );
-  for (const steps of groupConcurrentSteps(after.steps)) {
-    if (steps.some(({ id, kind }) => kind === 'return' && context.state().steps.get(id)?.status === 'waiting'))
-      await syncReplicasBeforeReturn(node, context);
-    await executeStepsConcurrently(steps, context);
-  }
-  await waitForRestartedGuestsOrPause(node, context);
+  await executeFinalWave(node, after, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({
     type: 'node.done',
@@ -100,6 +95,16 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     left: after.left === undefined ? [] : [after.left],
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   });
+}
+
+/** Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again. */
+export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
+  for (const steps of groupConcurrentSteps(after.steps)) {
+    if (steps.some(({ id, kind }) => kind === 'return' && context.state().steps.get(id)?.status === 'waiting'))
+      await syncReplicasBeforeReturn(node, context);
+    await executeStepsConcurrently(steps, context);
+  }
+  await waitForRestartedGuestsOrPause(node, context);
 }
 
 /** Groups the steps that run in parallel once the node is back: ending HA maintenance, removing old kernels and returning guests. */
@@ -128,7 +133,7 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
  * Waits until the node's safety checks pass and no blocking alert fires in Alertmanager. Either wait can take hours, so the checks are
  * repeated whenever the run had to wait for an alert.
  */
-async function waitForChecksAndAlerts(node: string, context: RunContext): Promise<ClusterState> {
+export async function waitForChecksAndAlerts(node: string, context: RunContext): Promise<ClusterState> {
   const { config, ports } = context.runtime;
   for (let beganMs: number | undefined; ;) {
     const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
@@ -203,12 +208,13 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   );
 }
 
-async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
+/** Records which health checks the guests pass that the drain will restart. */
+export async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
   if (!steps.some(({ kind }) => kind === 'drain')) return;
   await recordGuestHealthBaselines(node, listRestartedGuests(node, cluster, context.state().plan, context.runtime.config), context);
 }
 
-async function recordWave(planned: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
+export async function recordWave(planned: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   await context.record({ type: 'steps.planned', ...planned });
   return planned;
 }
@@ -256,6 +262,6 @@ function hasUpgradeStarted(before: PlannedStepGroup, context: RunContext): boole
   return started || waves.some((wave) => wave.wave === before.wave.replace('before:', 'after:'));
 }
 
-function findWave(context: RunContext, wave: PlannedStepGroup['wave']): PlannedStepGroup | undefined {
+export function findWave(context: RunContext, wave: PlannedStepGroup['wave']): PlannedStepGroup | undefined {
   return context.state().waves.find((planned) => planned.wave === wave);
 }

@@ -3,6 +3,7 @@ import { isChangeForNonNodeMachine, type TemporaryGuestChange, type TemporaryCha
 import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
 import { isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
+import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
 
 /**
  * Plans what to revert when a run pauses.
@@ -11,6 +12,8 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
  * it starts stopped guests, disarms the alert for a node that does not return, and brings offline services back.
  */
 export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[] {
+  // Someone may be working on a drained node, so its guests stay away, and load balancers must not move any guest onto it.
+  if (findDrainedNode(state) !== undefined) return [];
   const loans = listChangesToRevertAtPause(state);
   const vmids = loans.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
   const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));

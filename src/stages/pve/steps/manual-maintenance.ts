@@ -14,7 +14,9 @@ export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   // Only `proxroll undrain` can resume the run once its node is drained, so the work is over if the step is probed after that pause.
   probe: (_step, _remembered, context) =>
     Promise.resolve(
-      context.state().drainedAtMs === undefined ? { yes: false, seen: 'the last safety checks have not passed yet' } : { yes: true },
+      context.state().drainedAtMs === undefined
+        ? { yes: false, seen: 'the last safety checks have not passed yet' }
+        : { yes: true, detail: 'the maintenance has ended' },
     ),
   onTimeout: createPauseOnTimeoutHandler(
     'reboot.unsafe',

@@ -32,6 +32,7 @@ export interface NodeHealthReadings {
  * @param isStandalone A node without a cluster has no quorum to check.
  * @param hasStoppedGuests True if some guests are started only after this check. Time synchronisation is then not required, because one of
  * those guests may be the router to the time servers.
+ * @param isManual True if the node returns from manual maintenance, where a service may have been removed on purpose.
  */
 export function listNodeRecoveryProblems(
   node: string,
@@ -39,17 +40,25 @@ export function listNodeRecoveryProblems(
   now: NodeHealthReadings,
   isStandalone: boolean,
   hasStoppedGuests: boolean,
+  isManual = false,
 ): readonly RecoveryProblem[] {
   return [
     ...checkReading(now.services, (services) =>
       before.activeServices
         .filter((unit) => services[unit] !== 'active')
-        .map((unit) => ({ what: formatServiceState(unit, node, services[unit] ?? 'missing') })),
+        .map((unit): RecoveryProblem => {
+          const what = formatServiceState(unit, node, services[unit] ?? 'missing');
+          // systemd reports a unit that no longer exists as inactive.
+          return isManual && services[unit] === 'inactive' ? { what, key: { kind: 'unit', names: [`${unit}.service`] } } : { what };
+        }),
     ),
     ...checkReading(now.failed, (failed) =>
       failed
         .filter((unit) => !before.failedUnits.includes(unit))
-        .map((unit) => ({ what: `${unit} on ${node} has failed since patching began`, key: { kind: 'unit', names: [unit] } })),
+        .map((unit) => ({
+          what: `${unit} on ${node} has failed since ${isManual ? 'the drain' : 'patching began'}`,
+          key: { kind: 'unit', names: [unit] },
+        })),
     ),
     ...checkReading(now.audit, (audit) => (audit === '' ? [] : [{ what: `dpkg on ${node} has unfinished packages: ${audit}` }])),
     ...checkReading(now.zfs, (zfs) => listPoolProblems(node, zfs)),

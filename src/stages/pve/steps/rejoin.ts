@@ -12,7 +12,7 @@ import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
-import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { lacksOnlyRedundancy, type ZfsHealth } from '../../../model/cluster/node.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
@@ -42,6 +42,8 @@ import {
 } from './recovery-checks.ts';
 import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/acceptance.ts';
 import { listAcceptedIds, type AcceptableFinding } from '../../../model/run/acceptance.ts';
+import { protectReturningGuests } from '../../../gates/undrain.ts';
+import { listReturningGuests } from './returning-guests.ts';
 
 const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
 
@@ -52,15 +54,22 @@ export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
     if (answer.yes) await updateKexecEligibility(step.node, context);
     return answer;
   },
-  onTimeout: ({ node }, seen, next = defaultAdvice) => ({
+  onTimeout: ({ node, isManual }, seen, next = defaultAdvice) => ({
     code: 'rejoin.deadline',
     reason: {
-      what: `the cluster has not recovered after patching ${node}`,
+      what: isManual === true ? describeUndrainFailure(node) : `the cluster has not recovered after patching ${node}`,
       seen,
       next,
     },
   }),
 };
+
+/** An administrator is waiting for `proxroll undrain`, so differences that can be accepted are reported before the step times out. */
+const differenceGraceMs = 2 * 60_000;
+
+function describeUndrainFailure(node: string): string {
+  return `${node} is not as it was before the drain, so it stays drained`;
+}
 
 async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult> {
   const cached = await reuseResultUntilBroadcast(step, context);
@@ -72,15 +81,17 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     checkCephAfterTurn(step, context),
     checkRedundancyRecovery(step.node, step.before, context),
   ]);
+  const { isManual = false } = step;
+  const found = [
+    ...nodeView.problems,
+    ...clusterView.problems,
+    ...ha.problems.map((what) => ({ what })),
+    ...toCephProblems(ceph),
+    ...redundancy.problems,
+  ];
   const { open, accepted, acceptable } = judgeRecoveryProblems(
     step.node,
-    [
-      ...nodeView.problems,
-      ...clusterView.problems,
-      ...ha.problems.map((what) => ({ what })),
-      ...toCephProblems(ceph),
-      ...redundancy.problems,
-    ],
+    isManual ? protectReturningGuests(found, listReturningGuests(step.node, context)) : found,
     listAcceptedIds(context.state()),
   );
   const problems = open.map(({ what }) => what);
@@ -97,6 +108,13 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
     const seen = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
     const repair = ha.next ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.next ?? findCephAdvice(step.node, ceph);
+    if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
+      throw new PauseError('rejoin.deadline', {
+        what: describeUndrainFailure(step.node),
+        seen,
+        next: addAcceptAdvice(repair, acceptable),
+        acceptable,
+      });
     const answer: StepProbeResult = {
       yes: false,
       seen,
@@ -197,8 +215,8 @@ interface NodeCheckResult {
   readonly errors: readonly string[];
 }
 
-function hasRebootStep(node: string, context: RunContext): boolean {
-  return context.state().steps.has(buildNodeStepId(node, 'reboot'));
+function mayHaveRebooted({ node, isManual }: WaitForNodeRecoveryStep, context: RunContext): boolean {
+  return isManual === true || context.state().steps.has(buildNodeStepId(node, 'reboot'));
 }
 
 /**
@@ -211,7 +229,8 @@ function withoutDegradedPools(zfs: ZfsHealth): ZfsHealth {
   return pools.length === 0 ? { kind: 'healthy' } : { ...zfs, pools };
 }
 
-async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
+async function checkNode(step: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
+  const { node, before, isManual = false } = step;
   const { kernelErrors, configuredLinks, zfsPools, ...now } = await runQueries(getHostShell(context, node), {
     services: pveServiceStatesQuery,
     failed: failedUnitsQuery,
@@ -227,20 +246,25 @@ async function checkNode({ node, before }: WaitForNodeRecoveryStep, context: Run
     kernelErrors: kernelErrorsQuery,
   });
   // Only interfaces that are still in the network configuration are expected. A boot can rename interfaces, by applying name pinning or
-  // pending changes from the Proxmox VE web interface.
-  const links = before.links === undefined ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
-  const zfs = hasRebootStep(node, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
+  // pending changes from the Proxmox VE web interface. After manual maintenance, such a change is shown for acceptance instead.
+  const links = before.links === undefined || isManual ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
+  const zfs = mayHaveRebooted(step, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
   const problems = listNodeRecoveryProblems(
     node,
     { ...before, ...links },
     { ...now, zfs },
     context.getClusterState().membership.kind === 'lone',
-    listVmidsAwaitingStart(context).length > 0,
+    listVmidsAwaitingStart(context.state().loans).length > 0,
+    isManual,
   ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
   const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
   if (!kernelErrors.known) return { problems: [...problems, { what: kernelErrors.why }], ...recovering, errors: [] };
-  return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };
+  const errors = listNewKernelErrors(before, kernelErrors.value);
+  if (!isManual || errors.length === 0 || context.runtime.config.kernel_errors === 'warn') return { problems, ...recovering, errors };
+  // After manual maintenance, new kernel errors are accepted by id, together with all other differences.
+  const difference: RecoveryProblem = { what: formatNewKernelErrors(node, errors), key: { kind: 'kernel-errors', names: errors } };
+  return { problems: [...problems, difference], ...recovering, errors: [] };
 }
 
 function formatNewKernelErrors(node: string, errors: readonly string[]): string {
@@ -268,7 +292,7 @@ const storageGraceMs = 60_000;
 async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
   const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
-  const waiting = [...listVmidsAwaitingStart(context), ...context.state().acceptedDown];
+  const waiting = [...listVmidsAwaitingStart(context.state().loans), ...context.state().acceptedDown];
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
   const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedStorageOutages(before, now.resources.value) : [];
   const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
@@ -307,12 +331,6 @@ function assertOnbootGuestsRunning({ id, node }: WaitForNodeRecoveryStep, down: 
   });
 }
 
-/** Lists the guests that the run will start once the node is back, unless the node starts them itself. */
-function listVmidsAwaitingStart(context: RunContext): readonly number[] {
-  const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];
-  return context.state().loans.flatMap((change) => ('vmid' in change && kinds.includes(change.kind) ? [change.vmid] : []));
-}
-
 async function checkHaRecovery(
   node: string,
   context: RunContext,
@@ -328,7 +346,8 @@ async function checkHaRecovery(
  * Checks that a patched node's Ceph daemons are back in service. Placement groups are checked only if the node has OSDs and was rebooted,
  * because a package upgrade alone does not affect them.
  */
-async function checkCephAfterTurn({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<CephRecoveryStatus> {
+async function checkCephAfterTurn(step: WaitForNodeRecoveryStep, context: RunContext): Promise<CephRecoveryStatus> {
+  const { node, before } = step;
   const { ceph } = context.getClusterState();
   let daemons = before.cephDaemons;
   // Journals written by older proxroll releases do not list the node's daemons. In that case, the daemons that Ceph lists for the node are
@@ -339,5 +358,5 @@ async function checkCephAfterTurn({ node, before }: WaitForNodeRecoveryStep, con
     daemons = facts.value.kind === 'absent' ? [] : listCephDaemonsInService(facts.value, node);
   }
   if (daemons.length === 0) return { problems: [], heals: false };
-  return checkCephRecovery(daemons, hasRebootStep(node, context) && daemons.some(({ type }) => type === 'osd'), context);
+  return checkCephRecovery(daemons, mayHaveRebooted(step, context) && daemons.some(({ type }) => type === 'osd'), context);
 }

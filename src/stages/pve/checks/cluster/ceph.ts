@@ -59,7 +59,7 @@ function predictInterruptions(
   { cluster, config, scope }: PreflightContext,
 ): { readonly reboots: boolean; readonly restarted: readonly CephDaemonType[] } {
   const isAboutToReboot = scope.when === 'before-node' && scope.reboots === true;
-  if (isAboutToReboot || !host.answered || !host.facts.pending.known) return { reboots: true, restarted: [] };
+  if (isAboutToReboot || name === config.manualNode || !host.answered || !host.facts.pending.known) return { reboots: true, restarted: [] };
   const planned = buildNodePlan(name, cluster, config);
   if (planned.kind === 'left') return { reboots: false, restarted: [] };
   // Ceph daemons are restarted only after all nodes have been patched, and Ceph is checked again at that point. The restarts therefore

@@ -23,17 +23,24 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
       next: 'check whether another proxroll process took the lock; then: proxroll resume',
     };
   }
-  const { node, run, sinceMs } = lock.value;
+  const { node, run, sinceMs, manualNode } = lock.value;
   if (run === ownedByRun.run) return [];
   // Only one run at a time can lock this node's state directory, and this run holds that lock. A cluster lock that names this node must
   // therefore be a stale lock from a process that has ended.
   if (scope.when === 'start' && ownedByRun.run !== undefined && node === cluster.ownNode) return [];
+  const wait =
+    manualNode === undefined
+      ? `wait for it to finish (on ${node}: proxroll status)`
+      : `when the work is done, run proxroll undrain ${manualNode} on ${node}`;
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `another run is in progress on ${node}`,
+    what:
+      manualNode === undefined
+        ? `another run is in progress on ${node}`
+        : `${manualNode} is in manual maintenance, begun with proxroll drain on ${node}`,
     seen: `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`,
-    next: `wait for it to finish (on ${node}: proxroll status), or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
+    next: `${wait}, or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
   };
 };
 

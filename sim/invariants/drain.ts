@@ -1,0 +1,54 @@
+/** Checks the promises of `proxroll drain`: the node is safe to power off when the run says so, and stays drained until it is undrained. */
+import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
+import { getFaultEffect } from '../world/events.ts';
+import type { World } from '../world/world.ts';
+import { isGuestArrival } from './guests.ts';
+import { getSimGuestTags, type NodeHandover, type RunHistory } from './history.ts';
+
+/** A run cannot notice a change that happens this shortly before its report. */
+const raceWindowMs = 15_000;
+
+/** Records the facts about a node that decide whether it is safe to power it off now. */
+export function captureHandover(world: World, node: string, journalLength: number): NodeHandover {
+  const { joined, votes } = world.node(node);
+  const { total, needed } = world.corosync.partition;
+  const hasOsds = world.ceph.daemons.on(node).some(({ type }) => type === 'osd');
+  return {
+    node,
+    journalLength,
+    vmids: world.guests.upOn(node).map(({ vmid }) => vmid),
+    keepsQuorumWithoutNode: world.nodes.length === 1 || total - (joined ? votes : 0) >= needed,
+    lacksNoout: hasOsds && !world.ceph.nooutHosts.has(node),
+  };
+}
+
+export function checkDrainedNodeSafe(history: RunHistory): string | undefined {
+  return history.handovers
+    .map((handover) => findUnsafeHandover(handover, history) ?? findChangeWhileDrained(handover, history))
+    .find((violation) => violation !== undefined);
+}
+
+function findUnsafeHandover(handover: NodeHandover, { facts, journal, world, config }: RunHistory): string | undefined {
+  const { node, journalLength, vmids, keepsQuorumWithoutNode, lacksNoout } = handover;
+  const { at = 0, atMs = 0 } = journal[journalLength] ?? {};
+  const recent = facts.slice(0, at).flatMap((fact) => (atMs - fact.atMs <= raceWindowMs ? [fact.event] : []));
+  const running = vmids.filter(
+    (vmid) =>
+      getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave' &&
+      !recent.some((event) => isGuestArrival(event, vmid, node)),
+  );
+  if (running.length > 0) return `${node} was reported as drained while guests ${running.join(', ')} were running there`;
+  if (lacksNoout) return `${node} was reported as drained without noout`;
+  const hasJustLostVote = recent.some((event) => event.type === 'node.left' || getFaultEffect(event, 'takes-qdevice') !== undefined);
+  return keepsQuorumWithoutNode || hasJustLostVote || config.accept_quorum_loss
+    ? undefined
+    : `${node} was reported as drained although the cluster needs its vote`;
+}
+
+/** Until an operator asks to undrain the node or to cancel the run, no run may resume, begin or start a step. */
+function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHandover, { journal }: RunHistory): string | undefined {
+  const early = journal
+    .slice(journalLength, endRequestedAt)
+    .find(({ event }) => ['run.began', 'run.resumed', 'step.started'].includes(event.type));
+  return early === undefined ? undefined : `${early.event.type} happened while ${node} was drained, although nobody had undrained it`;
+}

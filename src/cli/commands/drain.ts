@@ -1,0 +1,137 @@
+/** Implements `proxroll drain` and `proxroll undrain`, which take a node out of service for manual maintenance and bring it back. */
+import type { Command } from 'commander';
+import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { listAcceptableFindings } from '../../gates/acceptance.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { listAcceptedIds } from '../../model/run/acceptance.ts';
+import { isBlockingFinding } from '../../model/run/finding.ts';
+import { buildRunStatusJson } from '../../report/status/status.ts';
+import { describeAcceptancesOrThrow } from '../acceptances.ts';
+import { CommandRefusedError } from '../errors.ts';
+import { Exit } from '../exit-codes.ts';
+import { addAcceptOption } from '../options.ts';
+import { formatPlanWithFindings } from '../plan-output.ts';
+import type { CliSession } from '../session.ts';
+import { findBlockingRun, findNewestUnfinishedRun, type BlockingRun } from '../unfinished-run.ts';
+import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { listProblemsIgnoredAfterResume } from './resume.ts';
+
+interface UndrainOptions {
+  readonly accept?: readonly string[];
+  readonly json?: true;
+}
+
+interface DrainOptions extends UndrainOptions {
+  readonly dryRun?: true;
+  readonly yes?: true;
+}
+
+export function addDrainCommands(program: Command, session: CliSession): void {
+  addAcceptOption(program.command('drain <node>').description('empty a node, so that you can work on it or power it off'))
+    .option('--dry-run', 'show the plan without changing anything')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .option('--json', 'print the outcome as JSON')
+    .action((node: string, options: DrainOptions) => drain(session, node, options));
+  addAcceptOption(program.command('undrain <node>').description('verify a drained node, and bring its guests back'))
+    .option('--json', 'print the outcome as JSON')
+    .action((node: string, options: UndrainOptions) => undrain(session, node, options));
+}
+
+async function drain(session: CliSession, node: string, { accept, dryRun, yes, json }: DrainOptions): Promise<void> {
+  session.setRunScope(omitUndefined({ accept }));
+  session.setNodeToDrain(node);
+  const actions = await session.connect();
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) return reportUnfinishedRun(session, node, blockingRun, json === true);
+  const { plan, findings } = await actions.plan({ nodes: [node] });
+  const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
+  if (json) session.printNotice(text);
+  else session.print(text);
+  if (findings.some(isBlockingFinding)) {
+    if (json) session.printJson({ outcome: 'blocked', findings });
+    session.exit = Exit.blocked;
+    return;
+  }
+  for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
+  if (dryRun) {
+    if (json) session.printJson({ outcome: 'dry-run', findings, plan });
+    session.printNotice('Dry run: nothing was changed.');
+    return;
+  }
+  // A caller may power the node off if this command succeeds, so declining must not count as success.
+  if (yes !== true && session.environment.interactive && !(await session.confirm(`Drain ${node}?`)))
+    throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
+  await actions.startService({ nodes: [] });
+  session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
+  // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
+  if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));
+}
+
+function assertDrained(node: string, state: RunState | undefined): void {
+  if (state === undefined)
+    throw new CommandRefusedError(`${node} was not drained`, '', `to try again: proxroll drain ${node}`, Exit.blocked);
+  if (findDrainedNode(state)?.node !== node)
+    throw new CommandRefusedError(`${node} is not drained yet`, '', 'before you work on it, wait for: proxroll status --follow', Exit.busy);
+}
+
+/**
+ * Reports that the node is already drained.
+ *
+ * @throws CommandRefusedError if the unfinished run has not drained this node.
+ */
+function reportUnfinishedRun(session: CliSession, node: string, { finding, exit, state }: BlockingRun, json: boolean): void {
+  if (state === undefined || state.cancelling !== undefined || findDrainedNode(state)?.node !== node) {
+    if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
+    throw new CommandRefusedError(`${finding.what}, so nothing was started`, finding.seen, finding.next, exit);
+  }
+  if (json) session.printJson(buildRunStatusJson(state));
+  else session.print(`${node} is already drained. When your work is done: proxroll undrain ${node}`);
+}
+
+async function undrain(session: CliSession, node: string, { accept, json }: UndrainOptions): Promise<void> {
+  session.setRunScope(omitUndefined({ accept }));
+  const actions = await session.connect();
+  // The service's state is read before the journal, because an inactive service cannot change the journal after it has been read.
+  const isRunning = await actions.isServiceActive();
+  const state = requireDrainRun(node, await findNewestUnfinishedRun(actions));
+  if (isRunning && state.phase === 'paused')
+    throw new CommandRefusedError(
+      `proxroll.service is busy, so ${node} is still drained`,
+      '',
+      'repeat this command in a moment',
+      Exit.busy,
+    );
+  if (!isRunning) {
+    const offered = (state.phase === 'paused' ? state.paused?.acceptable : undefined) ?? [];
+    const accepting = describeAcceptancesOrThrow(accept ?? [], offered, listAcceptedIds(state));
+    for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
+    await actions.startService({ nodes: [], undrain: node });
+  } else if (accept !== undefined)
+    session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
+  session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+}
+
+/**
+ * Returns the unfinished run if it has drained this node.
+ *
+ * @throws CommandRefusedError otherwise.
+ */
+function requireDrainRun(node: string, state: RunState | undefined): RunState {
+  const what = `${node} is not drained`;
+  if (state?.manualNode === undefined)
+    throw new CommandRefusedError(
+      what,
+      'proxroll on this node has not drained any node',
+      'if you ran proxroll drain on another node, run proxroll undrain there; proxroll check names that node',
+    );
+  const { manualNode, drainedAtMs } = state;
+  if (drainedAtMs === undefined)
+    throw new CommandRefusedError(
+      what,
+      `the drain of ${manualNode} has not finished`,
+      'see why: proxroll status; or undo it: proxroll cancel',
+    );
+  if (manualNode !== node) throw new CommandRefusedError(what, `the drained node is ${manualNode}`, `proxroll undrain ${manualNode}`);
+  return state;
+}

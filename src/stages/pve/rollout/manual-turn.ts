@@ -1,0 +1,66 @@
+/** Takes one node through manual maintenance: `proxroll drain` empties it and pauses the run, and `proxroll undrain` brings it back. */
+import assert from 'node:assert/strict';
+import { findUnverifiedDrainedNode } from '../../../engine/journal/drained-node.ts';
+import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { executeStep } from '../../../engine/steps/execute-step.ts';
+import { buildNodeHealthBaseline, listNodeOsds } from '../discovery/node-selectors.ts';
+import { syncReplicasBeforeDrain } from '../migration/replica-sync.ts';
+import { planStepsAfterManualMaintenance, planStepsUpToManualMaintenance } from '../plan/node-steps.ts';
+import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
+import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';
+import { executeFinalWave, findWave, probeBeforeDrain, recordWave, waitForChecksAndAlerts } from './node-turn.ts';
+import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+
+/**
+ * Drains the node, or returns it to service if it has already been handed over to the administrator.
+ *
+ * @param afterPause Whether the run is resuming after a pause.
+ * @throws PauseError, which has the code `node.drained` once it is safe to work on the node.
+ */
+export async function maintainNodeManually(node: string, context: RunContext, afterPause: boolean): Promise<void> {
+  if (context.state().nodesDone.some((done) => done.node === node)) return;
+  if (context.state().drainedAtMs === undefined) await drainNode(node, context, afterPause);
+  await undrainNode(node, context);
+  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [] });
+}
+
+async function drainNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
+  // A pause reverts temporary changes, so the steps are planned again after one.
+  const earlier = afterPause ? undefined : findWave(context, `before:${node}`);
+  if (earlier !== undefined) {
+    await restoreHaMaintenanceForDrain(node, context);
+    await drainAgainBeforeHandover(node, earlier, context);
+  }
+  const { steps } = earlier ?? (await planDrainWave(node, context));
+  for (const step of steps) {
+    // Guests that were restarted on other nodes are verified now, because the maintenance may last for days.
+    if (step.kind === 'manual') await waitForRestartedGuestsOrPause(node, context, listVmidsAwaitingStart(context.state().loans));
+    await executeStep(step, context);
+  }
+}
+
+async function planDrainWave(node: string, context: RunContext): Promise<PlannedStepGroup> {
+  await syncReplicasBeforeDrain(node, context);
+  const cluster = await waitForChecksAndAlerts(node, context);
+  const osds = listNodeOsds(cluster, node);
+  if (osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
+  const steps = planStepsUpToManualMaintenance(node, cluster);
+  await probeBeforeDrain(node, steps, cluster, context);
+  return recordWave({ wave: `before:${node}`, steps, before: buildNodeHealthBaseline(node, cluster) }, context);
+}
+
+async function undrainNode(node: string, context: RunContext): Promise<void> {
+  const drain = findWave(context, `before:${node}`);
+  assert(drain?.before !== undefined, `the journal has no baseline of the drained node ${node}`);
+  let after = findWave(context, `after:${node}`);
+  // Until the node has been verified, the administrator may have worked on it again, so each attempt starts from the beginning.
+  if (after === undefined || findUnverifiedDrainedNode(context.state()) !== undefined) {
+    await waitUntilReadyToUndrain(node, drain.before, context);
+    for (const step of drain.steps.filter(({ kind }) => kind === 'manual')) await executeStep(step, context);
+    after = await recordWave({ wave: `after:${node}`, steps: planStepsAfterManualMaintenance(node, drain.steps, drain.before) }, context);
+  }
+  await executeFinalWave(node, after, context);
+}

@@ -1,0 +1,100 @@
+/** Waits until a node is back from manual maintenance, and refuses to continue if the work on it is visibly unfinished. */
+import { formatDpkgRepairCommands, listPackagesInDpkgAudit, wasDpkgBusyDuringAudit } from '../../../clients/apt/dpkg.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { isSameBootIgnoringSoftReboots } from '../../../clients/linux/host.ts';
+import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
+import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';
+import { findUnfinishedMaintenance } from '../../../gates/undrain.ts';
+import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
+import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
+import { mapQueryResult } from '../../../model/query-result.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { runPreflightChecks } from '../checks/preflight.ts';
+import { getHostFacts } from '../discovery/node-selectors.ts';
+import { listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
+import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+
+const pollMs = 10_000;
+
+/**
+ * Waits until the node responds, and checks that its packages are fully installed and in use.
+ *
+ * @param before - The state of the node before it was drained.
+ * @throws PauseError or CancelRequestedError.
+ */
+export async function waitUntilReadyToUndrain(node: string, before: NodeHealthBaseline, context: RunContext): Promise<void> {
+  await waitUntilNodeIsUp(node, context);
+  const { run, loans } = context.state();
+  // The SSH check explains a refused login or a changed host key, as after a reinstallation.
+  await waitForChecksToPass(
+    context,
+    node,
+    (cluster) =>
+      runPreflightChecks(cluster, context.runtime.config, { when: 'before-node', node, run, loans }).filter(({ check }) => check === 'ssh'),
+    pollMs,
+  );
+  const facts = getHostFacts(await waitForNodeFacts(node, context, pollMs), node);
+  const reason = findUnfinishedMaintenance(node, {
+    unfinishedPackages: mapQueryResult(facts.dpkgAudit, (audit) =>
+      audit.trim() === ''
+        ? 'none'
+        : { names: listPackagesInDpkgAudit(audit), isDpkgRunning: wasDpkgBusyDuringAudit(audit), repair: formatDpkgRepairCommands(audit) },
+    ),
+    versionBefore: before.pveVersion,
+    version: facts.pveVersion,
+    hasRebooted: facts.bootId.known && !isSameBootIgnoringSoftReboots(facts.bootId.value, before.bootId),
+    rebootReasons: listCurrentRebootReasons(facts),
+  });
+  if (reason !== undefined) throw new PauseError('undrain.not-ready', reason);
+}
+
+/** The administrator may have only just switched the node on, so it gets as much time as a reboot. */
+async function waitUntilNodeIsUp(node: string, context: RunContext): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.reboot);
+  const deadlineMs = clock.elapsed() + timeoutMs;
+  let warning: WarningEvent | undefined;
+  for (;;) {
+    const why = await findReasonNodeIsDown(node, context);
+    if (why === undefined) return retractRunWarning(warning, 'it is up', context);
+    if (clock.elapsed() >= deadlineMs)
+      throw new PauseError('undrain.not-ready', {
+        what: `${node} is offline, so it stays drained`,
+        seen: why,
+        next: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
+      });
+    if (warning === undefined) {
+      const what = `waiting up to ${formatDuration(timeoutMs)} for ${node} to come up: ${why}`;
+      warning = { type: 'warned', subject: node, what, next: `switch ${node} on if it is off` };
+      await context.record(warning);
+    }
+    await clock.sleep(pollMs, context.stop);
+    const request = await context.readControlRequest();
+    if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for ${node}`);
+    if (request !== 'nothing' || context.stop.aborted) throw createUserRequestedPauseError(`the run was waiting for ${node} to come up`);
+  }
+}
+
+/** Returns `undefined` if the node is running, even if it refuses the login. */
+async function findReasonNodeIsDown(node: string, context: RunContext): Promise<string | undefined> {
+  try {
+    const cluster = await context.refreshClusterState();
+    if (cluster.nodes.every(({ name }) => name !== node))
+      throw new PauseError('undrain.not-ready', {
+        what: `${node} is no longer a member of the cluster`,
+        seen: `the members are ${cluster.nodes.map(({ name }) => name).join(', ')}`,
+        next: `join it to the cluster again, then: proxroll undrain ${node}; if it is gone for good: proxroll cancel`,
+      });
+    const { host, online } = getNodeOrThrow(cluster, node);
+    if (!host.answered) return online && (host.code === 'host-key' || host.code === 'login') ? undefined : host.why;
+    return (await runQuery(getHostShell(context, node), isShuttingDownQuery)) ? 'it is shutting down' : undefined;
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    return error.message;
+  }
+}

@@ -1,0 +1,24 @@
+/** Finds the guests that will return to a drained node, so that nothing they need can be accepted as missing. */
+import type { RunContext } from '../../../engine/run-context.ts';
+import { listRequiredStorages } from '../../../gates/dependencies.ts';
+import type { ReturningGuestNeeds } from '../../../gates/undrain.ts';
+import { formatGuestTitle } from '../../../model/guests/guest.ts';
+
+/** Lists the guests that the run or the HA manager will move back to the node or start on it, each with what it needs there. */
+export function listReturningGuests(node: string, context: RunContext): readonly ReturningGuestNeeds[] {
+  const { guests, ha } = context.getClusterState();
+  if (!guests.known) return [{ title: 'guests that could not be listed', needs: 'unknown' }];
+  const { loans, plan } = context.state();
+  const services = ha.known && ha.value.kind === 'used' ? ha.value.services : [];
+  const vmids = new Set([
+    ...(plan?.tracks ?? []).flatMap((track) => track.guests.map(({ vmid }) => vmid)),
+    ...loans.flatMap((change) => ('vmid' in change && change.home === node ? [change.vmid] : [])),
+    ...services.flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [Number(sid.split(':')[1])] : [])),
+  ]);
+  return guests.value
+    .filter(({ vmid }) => vmids.has(vmid))
+    .map((guest) => ({
+      title: formatGuestTitle(guest),
+      needs: guest.config.known ? { storage: listRequiredStorages(guest), interface: guest.config.value.bridges } : 'unknown',
+    }));
+}

@@ -1,0 +1,107 @@
+/** Tests `proxroll drain` and `proxroll undrain` through the real command line and service, on a simulated cluster. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import { findUnfinishedRun } from '../../../src/engine/journal/stored-runs.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+const createProgram = () => SimulatedProgram.make({ world: threeNodeWorld, ownNode: 'pve1', config: '{}' });
+
+async function runCommand(program: SimulatedProgram, command: string): Promise<{ readonly exit: number; readonly text: string }> {
+  const { exit, out, err } = await program.calls(command.split(' '));
+  await program.ends();
+  return { exit, text: `${out} ${err}`.replaceAll(/\s+/g, ' ') };
+}
+
+async function assertCommand(program: SimulatedProgram, command: string, expectedExit: number, pattern: RegExp): Promise<void> {
+  const { exit, text } = await runCommand(program, command);
+  assert.match(text, pattern);
+  assert.equal(exit, expectedExit, text);
+}
+
+async function createDrainedProgram(): Promise<SimulatedProgram> {
+  const program = await createProgram();
+  await assertCommand(program, 'drain pve2', 0, /proxroll undrain pve2/);
+  return program;
+}
+
+test('drains a node and brings its guests back without running apt', async () => {
+  const program = await createDrainedProgram();
+  assert.equal(await program.ends(), 0);
+  assert.equal(program.world.guest(102).node, 'pve3');
+  assert.equal((await runCommand(program, 'undrain pve2')).exit, 0);
+  assert.equal(program.world.guest(102).node, 'pve2');
+  assert.ok(program.world.log.entries.every(({ event }) => event.type !== 'apt.started'));
+  assert.equal(program.disk.files.has('request.env'), false);
+  assert.doesNotMatch(program.log, /reboot: always/);
+});
+
+test('changes nothing in a dry run', async () => {
+  const program = await createProgram();
+  await assertCommand(program, 'drain pve2 --dry-run', 0, /pve2 .*moves 1 guest.*Dry run: nothing was changed/);
+  assert.ok(program.commands.every(({ command }) => command.effect !== 'changes'));
+});
+
+test('refuses a node that does not exist', async () => {
+  await assertCommand(await createProgram(), 'drain pve9', 2, /pve9/);
+});
+
+test('refuses every other start while a node is drained, and names that node', async () => {
+  const program = await createDrainedProgram();
+  for (const command of ['drain pve3', 'run --yes', 'resume'])
+    await assertCommand(program, command, 4, /pve2 is drained for manual maintenance.*proxroll undrain pve2/);
+  const { run = '', paused } = (await findUnfinishedRun(program.disk.open())) ?? {};
+  const result = await program.wishes({ wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 });
+  assert.match(JSON.stringify(result), /"refused":.*proxroll undrain pve2/);
+  program.startedByTimer = true;
+  await program.runs();
+  assert.match(program.log, /nothing was started: pve2 is drained for manual maintenance/);
+  assert.equal(program.world.guest(102).node, 'pve3');
+});
+
+test('says that a node is already drained', async () => {
+  await assertCommand(await createDrainedProgram(), 'drain pve2', 0, /pve2 is already drained/);
+});
+
+test('refuses to undrain a node that is not drained', async () => {
+  await assertCommand(await createProgram(), 'undrain pve2', 2, /pve2 is not drained/);
+  await assertCommand(await createDrainedProgram(), 'undrain pve3', 2, /pve3 is not drained.*the drained node is pve2/);
+});
+
+test('does not apply a failed undrain to a later start of the service', async () => {
+  const program = await createDrainedProgram();
+  program.world.boot.cutPower(program.world.node('pve2'), 'power', false);
+  await assertCommand(program, 'undrain pve2', 4, /pve2 is offline, so it stays drained/);
+  program.world.nodeCameUp('pve2');
+  assert.equal(await program.runs(), 4);
+  assert.equal(program.world.guest(102).node, 'pve3');
+  assert.equal((await runCommand(program, 'undrain pve2')).exit, 0);
+});
+
+test('never starts a patch run for an undrain request whose run has ended', async () => {
+  const program = await createProgram();
+  program.disk.files.set('undrain', 'pve2\n');
+  assert.equal(await program.runs(), 3);
+  assert.equal(await findUnfinishedRun(program.disk.open()), undefined);
+});
+
+test('ignores the options of an earlier drain when the timer starts a run', async () => {
+  const program = await createProgram();
+  program.startedByTimer = true;
+  await program.runs(['run', '--service', '--drain', 'pve2']);
+  assert.match(program.log, /run finished: patched/);
+});
+
+test('gives the advice for a changed host key after a reinstallation', async () => {
+  const program = await createDrainedProgram();
+  program.world.node('pve2').login = 'host-key';
+  await assertCommand(program, 'undrain pve2', 4, /pvecm updatecerts; then: proxroll undrain pve2/);
+});
+
+test('accepts only a difference that the last undrain has shown', async () => {
+  const program = await createDrainedProgram();
+  program.world.node('pve2').failedUnits.push('smartd.service');
+  await assertCommand(program, 'undrain pve2 --accept pve2/unit/smartd.service', 2, /cannot accept/);
+  await assertCommand(program, 'undrain pve2', 4, /proxroll undrain pve2 --accept pve2\/unit\/smartd.service/);
+  await assertCommand(program, 'undrain pve2 --accept pve2/unit/smartd.service', 0, /Accepting pve2\/unit\/smartd.service/);
+});

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { FindingSeverity } from '../../../../src/model/run/finding.ts';
+import type { PreflightContext } from '../../../../src/stages/pve/checks/check-context.ts';
+import { runCheckForDrain } from '../../../../src/stages/pve/checks/drain-checks.ts';
+import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+
+const context = { willEvacuate: () => true } as unknown as PreflightContext;
+const finding = { subject: 'pve2', what: 'a problem', seen: 'evidence', next: 'a fix' };
+
+function listChecksWithResult(severity: FindingSeverity | undefined): readonly string[] {
+  const check = ({ willEvacuate }: PreflightContext) => ({ ...finding, severity: willEvacuate('pve2') ? 'blocker' : 'warning' }) as const;
+  return preflightChecks.map(([name]) => name).filter((name) => runCheckForDrain(name, check, context)[0]?.severity === severity);
+}
+
+test('skips only the checks that concern the installation of packages', () => {
+  assert.equal(
+    listChecksWithResult(undefined).join(' '),
+    'window end-of-support boot-facts reboot-due new-kernel replaced-programs boot-space archive-space repositories subscription packages apt-holds unattended-upgrades',
+  );
+});
+
+test('only warns about problems that the administrator may be about to repair', () => {
+  assert.deepEqual(listChecksWithResult('warning'), ['boot-loader', 'next-boot', 'root-space', 'zfs', 'dpkg']);
+});
+
+test('does not turn a remark into a warning', () => {
+  assert.deepEqual(
+    runCheckForDrain('dpkg', () => ({ ...finding, severity: 'info' }), context),
+    [{ ...finding, severity: 'info' }],
+  );
+});
+
+test('blocks the drain of a node that an ordinary run would not reboot', () => {
+  assert.deepEqual(
+    runCheckForDrain('guest-policy', () => ({ ...finding, severity: 'warning', leavesReboot: true }), context),
+    [{ ...finding, severity: 'blocker', what: 'pve2 cannot be drained' }],
+  );
+});
