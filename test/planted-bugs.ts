@@ -14,6 +14,7 @@ import { getHostShell, type RunContext } from '../src/engine/run-context.ts';
 import type { StepHandler, NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 import type { HttpRequest } from '../src/ports/http.ts';
+import { PauseError } from '../src/model/run/pause.ts';
 
 export interface PlantedBug {
   /** The number of the invariant that must catch the bug. */
@@ -108,6 +109,21 @@ export const plantedBugs: readonly PlantedBug[] = [
     ports: alterHttpRequests((request) =>
       request.body === undefined ? request : { ...request, body: request.body.replace(/"endsAt":"\d+/, '"endsAt":"2099') },
     ),
+  },
+  {
+    invariant: 34,
+    bug: 'a node is reported as drained although its guests never left',
+    scenario: 'world: three-nodes\ndrain: pve2\n',
+    handlers: (real) => ({
+      drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
+      manual: { ...real.manual, run: () => Promise.reject(new PauseError('node.drained', { what: 'drained', seen: '', next: '' })) },
+    }),
+  },
+  {
+    invariant: 34,
+    bug: 'a plain resume counts as a request to undrain',
+    scenario: 'world: three-nodes\ndrain: pve2\ndo: [{ when: +1h after run drained, person: resumes }]\n',
+    ports: withStandingUndrainRequest,
   },
   { invariant: 30, bug: 'an "after" hook that never started counts as done', scenario: hookScenario, ports: skipHookPhase('after') },
   { invariant: 31, bug: 'a "before" hook that never started counts as consent', scenario: hookScenario, ports: skipHookPhase('before') },
@@ -788,6 +804,15 @@ function repeatFirstOutput(of: RegExp): (command: ShellCommand, answer: CommandR
     output.set(words, first);
     return first;
   };
+}
+
+function withStandingUndrainRequest(real: Ports): Ports {
+  const read = async (path: string): Promise<string | undefined> =>
+    path === 'undrain' && (await real.store.list('runs')).length > 0 ? 'pve2\n' : real.store.read(path);
+  const store = new Proxy(real.store, {
+    get: (target, key: keyof Ports['store']) => (key === 'read' ? read : target[key].bind(target)),
+  });
+  return { ...real, store };
 }
 
 function withNewestPlanApproved(real: Ports): Ports {

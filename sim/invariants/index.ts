@@ -34,6 +34,7 @@ import {
 import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
 import { checkNoSilenceLeft } from './silences.ts';
 import { checkNoMoveToOlderRelease } from './releases.ts';
+import { checkDrainedNodeSafe } from './drain.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -76,6 +77,7 @@ export const invariants: readonly Invariant[] = [
   { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
   { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
+  { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
 ];
 
 /** Returns one line for each invariant that was broken. */

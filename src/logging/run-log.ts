@@ -76,12 +76,12 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
   if (event.type === 'step.started' || event.type === 'step.retried' || event.type === 'step.done')
     return { level: event.type === 'step.retried' ? 'warning' : 'info', text: toSingleLine(describeStepEvent(event)) };
   if (event.type === 'steps.planned') {
-    const { level, text } = describeWave(event, formatStepName);
+    const { level, text } = describeWave(event, state, formatStepName);
     return { level, text: toSingleLine(text) };
   }
   if (event.type !== 'run.paused') return formatRunEvent(event, state);
   const machine = event.step === undefined ? undefined : state.steps.get(event.step)?.step.node;
-  return { level: 'err', text: toSingleLine(describePause(event, machine)) };
+  return { level: getPauseLevel(event), text: toSingleLine(describePause(event, machine)) };
 }
 
 /** Returns true for a step that finished without details. Such an event is not logged, because the start of the next step implies it. */
@@ -105,12 +105,12 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
   switch (event.type) {
     case 'run.began':
       return info(
-        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${event.only.length === 0 ? '' : `, only ${event.only.join(', ')}`}${event.stages === undefined ? '' : `, stages: ${event.stages.join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}`,
+        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}`,
       );
     case 'run.resumed':
       return info(`run resumed${formatCaller(event)}${formatWindowOverride(event)}: ${formatStepProgress(state)}`);
     case 'steps.planned':
-      return describeWave(event, getStepKindWithoutStage);
+      return describeWave(event, state, getStepKindWithoutStage);
     case 'plan.made':
       return info(`plan: ${formatPlanOrder(event.plan)}`);
     case 'step.started':
@@ -154,7 +154,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       if (event.takesBack !== undefined) return { level: 'info', text: `${event.subject}: ${event.what}` };
       return warning(`${event.subject}: ${event.what}${event.next === '' ? '' : `; next: ${event.next}`}`);
     case 'run.paused':
-      return { level: 'err', text: describePause(event, event.step) };
+      return { level: getPauseLevel(event), text: describePause(event, event.step) };
     case 'run.finished': {
       const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
       const results = [
@@ -198,11 +198,23 @@ function describePause(event: Extract<RunEvent, { type: 'run.paused' }>, locatio
 
 function describeWave(
   { wave, steps, failed }: Extract<RunEvent, { type: 'steps.planned' }>,
+  { manualNode }: RunState,
   formatKind: (kind: string) => string,
 ): RunLogLine {
+  const name = formatWaveName(wave, manualNode === undefined ? 'upgrade' : 'maintenance');
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
-  if (failed !== undefined) return warning(`${formatWaveName(wave)}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
-  return info(`${formatWaveName(wave)}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
+  if (failed !== undefined) return warning(`${name}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
+  return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
+}
+
+function formatSelectedNodes({ only, manualNode }: Pick<RunState, 'only' | 'manualNode'>): string {
+  if (manualNode !== undefined) return `, draining ${manualNode}`;
+  return only.length === 0 ? '' : `, only ${only.join(', ')}`;
+}
+
+/** A drained node is the intended result of `proxroll drain`, so that pause is not logged as an error. */
+function getPauseLevel({ code }: Extract<RunEvent, { type: 'run.paused' }>): RunLogLevel {
+  return code === 'node.drained' ? 'info' : 'err';
 }
 
 function formatWindowOverride({ ignoreWindows }: { readonly ignoreWindows?: true }): string {
@@ -262,10 +274,10 @@ function describeFailedOperation(operation: GuestOperation | undefined): string 
   return operation === 'start' ? 'did not start' : 'stays';
 }
 
-function formatWaveName(wave: StepGroupId): string {
+function formatWaveName(wave: StepGroupId, work: 'upgrade' | 'maintenance'): string {
   const node = wave.slice(wave.indexOf(':') + 1);
-  if (wave.startsWith('before:')) return `${node}, before its upgrade`;
-  if (wave.startsWith('after:')) return `${node}, after its upgrade`;
+  if (wave.startsWith('before:')) return `${node}, before its ${work}`;
+  if (wave.startsWith('after:')) return `${node}, after its ${work}`;
   if (wave.startsWith('again:')) return `${node}, second attempt`;
   if (wave.startsWith('undo:')) return `${node}, rolling back`;
   return wave.startsWith('turn:') ? node : wave;
@@ -325,7 +337,8 @@ export function formatFullRunLog(entries: readonly JournalEntry[], debug = false
     .join('');
 }
 
-function describePatchedMachines(machines: readonly string[], { nodesDone, rebootOnly }: RunState): readonly string[] {
+function describePatchedMachines(machines: readonly string[], { nodesDone, rebootOnly, manualNode }: RunState): readonly string[] {
+  if (manualNode !== undefined) return [`the maintenance of ${manualNode} has ended`];
   if (machines.length === 0)
     return [nodesDone.some(({ hasOutdatedCeph }) => hasOutdatedCeph === true) ? 'no node is fully patched' : 'nothing was patched'];
   const commandOnly = nodesDone.filter(ranOnlyUpdateCommand).map(({ node }) => node);

@@ -52,7 +52,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
     ...(tracks.length === 0
       ? []
       : [
-          colourize('bold', 'nodes, one at a time'),
+          colourize('bold', plan.manualNode === undefined ? 'nodes, one at a time' : 'manual maintenance'),
           ...formatTurns(
             tracks.map((nodePlan, index) => describeNodePlan(nodePlan, index, tracks, stats)),
             nameWidth,
@@ -153,7 +153,7 @@ function listNodeFacts(
   const reasons = nodePlan.rebootReasons.join('; ');
   const cephDaemons = listPlannedCephRestarts(nodePlan.steps);
   return [
-    describePackages(nodePlan),
+    isManualMaintenance(nodePlan) ? 'is drained until proxroll undrain' : describePackages(nodePlan),
     ...describeGuests(
       { ...nodePlan, guests: nodePlan.guests.filter((guest) => !unmovable.includes(guest)) },
       describeMigrationTargets(nodePlan),
@@ -205,13 +205,19 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
     ...(moving.length === 0 ? [] : [[`moves ${pluralize(moving.length, 'guest')}, ${formatGuestMemory(moving)}`, ...targets].join(', ')]),
     ...formatLabelledNames('moved with a short restart: ', restarted),
     ...formatLabelledNames('moved with their local disks: ', titles('disk-migration')),
-    ...formatLabelledNames(
-      `stopped ${steps.some(({ kind }) => kind === 'stop-guests') ? 'for the reboot' : 'during the update'}: `,
-      titles('shutdown', 'ha-stop'),
-    ),
+    ...formatLabelledNames(`stopped ${describeShutdownPeriod({ steps })}: `, titles('shutdown', 'ha-stop')),
     ...formatLabelledNames('may go down with the node: ', titles('leave')),
     ...formatLabelledNames('prevents the reboot: ', titles('block')),
   ];
+}
+
+function isManualMaintenance({ steps }: Pick<NodePlan, 'steps'>): boolean {
+  return steps.some(({ kind }) => kind === 'manual');
+}
+
+function describeShutdownPeriod({ steps }: Pick<NodePlan, 'steps'>): string {
+  if (isManualMaintenance({ steps })) return 'during the maintenance';
+  return steps.some(({ kind }) => kind === 'stop-guests') ? 'for the reboot' : 'during the update';
 }
 
 /** Formats a label followed by comma-separated names as a single line. Returns no lines if there are no names. */

@@ -38,7 +38,12 @@ test('drains a node and brings its guests back without running apt', async () =>
 
 test('changes nothing in a dry run', async () => {
   const program = await createProgram();
-  await assertCommand(program, 'drain pve2 --dry-run', 0, /pve2 .*moves 1 guest.*Dry run: nothing was changed/);
+  await assertCommand(
+    program,
+    'drain pve2 --dry-run',
+    0,
+    /manual maintenance pve2 is drained until proxroll undrain;? moves 1 guest.*Dry run: nothing was changed/,
+  );
   assert.ok(program.commands.every(({ command }) => command.effect !== 'changes'));
 });
 
