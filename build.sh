@@ -11,7 +11,7 @@
 # As root, missing programs are installed. Otherwise they are listed, and the script exits with 2.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")"
-export LC_ALL=C.UTF-8 NO_COLOR=1
+export LC_ALL=C.UTF-8
 
 logs=build/logs
 version=$(sed -n '1s/^[^(]*(\([^)]*\)).*/\1/p' debian/changelog)
@@ -29,7 +29,7 @@ require_programs() {
   if ((${#missing[@]} > 0)); then
     if ((EUID != 0)); then
       print_line "missing on this machine: ${missing[*]}" >&2
-      print_line "as root: apt-get install --no-install-recommends ${missing[*]}" >&2
+      print_line "as root: apt-get update && apt-get install --no-install-recommends ${missing[*]}" >&2
       exit 2
     fi
     print_line "installing ${missing[*]}"
@@ -62,13 +62,13 @@ install_packages() {
 }
 
 node_programs=(node=nodejs npm=npm)
-package_programs=("${node_programs[@]}" dpkg-buildpackage=dpkg-dev dh=debhelper lintian=lintian)
+package_programs=("${node_programs[@]}" dpkg-buildpackage=dpkg-dev dh=debhelper)
 # The tests use chromium for the report, tmux for the live view and zsh for its completion script.
-test_programs=("${package_programs[@]}" chromium=chromium tmux=tmux zsh=zsh
+test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh
   openssl=openssl curl=curl visudo=sudo sshd=openssh-server promtool=prometheus prometheus-node-exporter=prometheus-node-exporter)
 signing_programs=(gpg=gpg gpg-agent=gpg-agent)
 repository_programs=("${package_programs[@]}" "${signing_programs[@]}" apt-ftparchive=apt-utils)
-lab_programs=("${package_programs[@]}" "${signing_programs[@]}" ip=iproute2 ssh=openssh-client unshare=util-linux)
+lab_programs=("${package_programs[@]}" "${signing_programs[@]}" ip=iproute2 ssh=openssh-client unshare=util-linux git=git)
 
 # Runs a command or function with its output in build/logs/<name>.log, and shows the end of it when it fails.
 # bash ignores `set -e` in anything called this way, so the functions below chain their commands with &&.
@@ -76,7 +76,7 @@ run_logged() {
   local name=$1 status=0
   shift
   mkdir -p "$logs"
-  ("$@") >"$logs/$name.log" 2>&1 </dev/null || status=$?
+  (export NO_COLOR=1 && "$@") >"$logs/$name.log" 2>&1 </dev/null || status=$?
   if ((status != 0)); then
     print_line "$name failed (exit $status); the end of $logs/$name.log:" >&2
     tail -n 60 "$logs/$name.log" | sed 's/^/  | /' >&2
@@ -116,7 +116,19 @@ check_package() {
     # A second build with a different path, umask, time zone and locale verifies that the package is reproducible.
     (umask 027 && export TZ=Asia/Tokyo LC_ALL=C && build_package_in build/once/more) &&
     cmp "build/package/$deb" "build/once/more/$deb" &&
-    print_line 'built twice, byte for byte the same'
+    print_line 'built twice, byte for byte the same' &&
+    check_npm_package
+}
+
+# Installs the tarball of `npm pack` into a temporary prefix and tests it there. The empty cache shows that it needs no other package.
+check_npm_package() {
+  local folder status=0
+  folder=$(mktemp -d)
+  npm pack --pack-destination "$folder" &&
+    npm install --global --offline --cache "$folder/cache" --prefix "$folder" "$folder"/proxroll-*.tgz &&
+    node --import ./test/plain.mjs test/built-packages.ts "$folder" "$deb" || status=$?
+  rm -rf "$folder"
+  return "$status"
 }
 
 check_types() { node_modules/.bin/tsc --noEmit && node_modules/.bin/tsc -p src/web/browser; }
