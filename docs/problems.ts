@@ -7,6 +7,7 @@ import type { PauseCode } from '../src/model/run/pause.ts';
 import { markup, type SafeHtml } from '../src/report/html/markup.ts';
 import { reportStylesheet } from '../src/report/html/stylesheet.ts';
 import { pveCheckExplanations } from '../src/stages/pve/checks/explained.ts';
+import { releaseCheckExplanations } from '../src/stages/pve/release-upgrade/explanations.ts';
 import type { CheckName } from '../src/stages/pve/checks/preflight.ts';
 
 /** Most clusters run into these problems first, so they are listed first. */
@@ -24,7 +25,11 @@ const commonCodes: readonly (CheckName | PauseCode)[] = [
 ];
 
 export function renderProblemsMarkdown(): string {
-  const codes: Readonly<Record<string, ProblemCodeExplanation>> = { ...pveCheckExplanations, ...pauseExplanations };
+  const codes: Readonly<Record<string, ProblemCodeExplanation>> = {
+    ...pveCheckExplanations,
+    ...releaseCheckExplanations,
+    ...pauseExplanations,
+  };
   const sections = (names: readonly string[]) =>
     names.flatMap((name) => (codes[name] === undefined ? [] : [renderSection(name, codes[name])]));
   const others = (table: object) =>
@@ -52,6 +57,11 @@ ${sections(commonCodes).join('\n')}
 ## Other checks
 
 ${others(pveCheckExplanations).join('\n')}
+## Checks for the upgrade to Proxmox VE 9
+
+Only \`proxroll check --release 9\` reports these.
+
+${others(releaseCheckExplanations).join('\n')}
 ## Other pauses
 
 ${others(pauseExplanations).join('\n')}

@@ -128,7 +128,7 @@ test('the clients of a stage depend only on that stage and on what clients may i
 });
 
 test('each node folder imports only the folders before it', () => {
-  const folders = ['placement', 'clients', 'discovery', 'plan', 'checks', 'migration', 'steps', 'rollout'].map(
+  const folders = ['placement', 'clients', 'discovery', 'plan', 'checks', 'release-upgrade', 'migration', 'steps', 'rollout'].map(
     (name) => `src/stages/pve/${name}/`,
   );
   const floor = (path: string) => folders.findIndex((folder) => path.startsWith(folder));

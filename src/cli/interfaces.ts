@@ -7,6 +7,7 @@ import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import type { QueryResult } from '../model/query-result.ts';
+import type { ReleaseAssessment } from '../stages/pve/release-upgrade/assess.ts';
 import type { Finding } from '../model/run/finding.ts';
 import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold.ts';
 import type { GuestListRow } from '../model/guests/guest.ts';
@@ -123,6 +124,8 @@ export interface DemoOptions {
 export interface CliActions {
   /** Runs the preflight checks. The returned plan covers only the cluster nodes, and the package lists are not refreshed first. */
   check(): Promise<PlanResult>;
+  /** Checks whether the cluster is ready for the next major release, and lists the commands for the upgrade. */
+  checkRelease(): Promise<ReleaseAssessment>;
   /**
    * Builds a plan and saves it, so that it can be approved and compared later. The maintenance windows are not checked, because the
    * plan may be executed at another time.

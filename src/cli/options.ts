@@ -34,8 +34,11 @@ export function hasJsonOption(command: Command): boolean {
   return command.optsWithGlobals<{ json?: true }>().json === true;
 }
 
-export function addAcceptOption(command: Command): Command {
-  return command.option('--accept <id>', 'override the failed check with this id, for this run only; can be repeated', collectFindingId);
+export function addAcceptOption(
+  command: Command,
+  description = 'override the failed check with this id, for this run only; can be repeated',
+): Command {
+  return command.option('--accept <id>', description, collectFindingId);
 }
 
 function collectFindingId(value: string, previous?: readonly string[]): readonly string[] {

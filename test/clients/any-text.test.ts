@@ -10,6 +10,7 @@ import { formatLogLine } from '../../src/logging/log-line.ts';
 import { CommandFailedError, UnparsableOutputError } from '../../src/clients/core/command.ts';
 import { clusterMembersQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
 import type { Query } from '../../src/clients/core/query.ts';
+import { parseAptSourceEntries } from '../../src/stages/pve/clients/release-upgrade/apt-sources.ts';
 import { parseCertificateChain } from '../../src/stages/certificates/x509.ts';
 import {
   isValidPackageName,
@@ -90,6 +91,9 @@ const calls: Readonly<Record<string, Arguments>> = {
   updateJobStateQuery: () => ['one'],
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
   ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
+  aptTrialQuery: () => [[]],
+  nextBootInterfaceNameQuery: () => ['eno1'],
+  sha1KeyIdsQuery: () => [{ path: '/etc/apt/keyrings/one.gpg' }],
   distroInfoQuery: () => ['debian'],
   glusterBricksQuery: () => ['gv0'],
   guestAgentSettingQuery: () => [101],
@@ -129,6 +133,8 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   isPackageName: isValidPackageName,
   isPackageVersion: isValidPackageVersion,
   formatLogLine: (text) => formatLogLine({ msg: text, err: { message: text }, host: text }),
+  aptListEntries: (text) => parseAptSourceEntries({ path: 'one.list', lines: linesOf(`deb ${text}`) }),
+  aptStanzas: (text) => parseAptSourceEntries({ path: 'one.sources', lines: linesOf(`URIs: ${text}`) }),
   oneLine: (text) => toSingleLine(text),
   placeIn: parseSocketAddress,
   redactor: redact,

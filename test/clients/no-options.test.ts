@@ -38,6 +38,8 @@ import { calendarStartsQuery } from '../../src/clients/linux/timer-schedule.ts';
 import { controlUnits } from '../../src/clients/linux/service-setup.ts';
 import * as systemd from '../../src/clients/linux/systemd.ts';
 import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
+import { nextBootInterfaceNameQuery } from '../../src/stages/pve/clients/release-upgrade/interface-names.ts';
+import { sha1KeyIdsQuery } from '../../src/stages/pve/clients/release-upgrade/signing-keys.ts';
 import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
 import type { Argv, ShellCommand } from '../../src/ports/shell.ts';
 import { everyClient } from './every-client.ts';
@@ -119,6 +121,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   statPathsQuery: [(word) => statPathsQuery([word])],
   holdFilesQuery: [(word) => holdFilesQuery([word])],
   predictedInterfaceNamesQuery: [predictedInterfaceNamesQuery],
+  nextBootInterfaceNameQuery: [nextBootInterfaceNameQuery],
+  sha1KeyIdsQuery: [(word) => sha1KeyIdsQuery({ path: word })],
   armKernelTrial: [
     (word) => armKernelTrial(at, { by: 'systemd-boot', kernel: 'x', before: word }),
     (word) => armKernelTrial(at, { by: 'systemd-boot', kernel: word, before: 'x' }),
@@ -153,6 +157,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
+  'aptTrialQuery',
   'diskSpaceQuery',
   'distroInfoQuery',
   'guestAgentSettingQuery',

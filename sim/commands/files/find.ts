@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
 import { listDkmsModuleFiles } from '../../packages/dkms.ts';
+import { listPhysicalInterfaces } from '../packages/release-upgrade.ts';
 import { printRedundancyPaths } from '../storage/redundant-storage.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -41,6 +42,10 @@ export function simulateFind(process: SimProcess): number {
   }
   if (folder === '/var/lib/dkms') {
     process.out(...listDkmsModuleFiles(process.node));
+    return 0;
+  }
+  if (folder === '/sys/class/net') {
+    process.out(...listPhysicalInterfaces(process.node));
     return 0;
   }
   if (folder === '/etc/apt') return printAptFiles(process);

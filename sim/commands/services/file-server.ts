@@ -141,6 +141,10 @@ export function simulateUdevadm(process: SimProcess): number {
   const { apt, serving } = process.node;
   const name = /[^/]+$/.exec(process.argv.at(-1) ?? '')?.[0] ?? '';
   const isNew = serving.renamesLinks && apt.installedAtMs.size > 0;
+  if (process.argv.includes('net_setup_link')) {
+    process.out('ID_NET_LINK_FILE=/usr/lib/systemd/network/99-default.link', `ID_NET_NAME=${isNew ? 'enp9s0' : name}`);
+    return 0;
+  }
   process.out('ID_NET_NAMING_SCHEME=v252', 'ID_NET_NAME_MAC=enx02fc00000001');
   if (!name.startsWith('vmbr')) process.out(`ID_NET_NAME_PATH=${isNew ? 'enp9s0' : name}`);
   return 0;

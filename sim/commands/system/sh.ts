@@ -25,6 +25,8 @@ import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
 import { replacedMappedFilesScript } from '../../../src/clients/linux/processes.ts';
 import { printChangelog } from '../packages/changelog.ts';
+import { aptTrialScript } from '../../../src/stages/pve/clients/release-upgrade/apt-trial.ts';
+import { simulateAptTrial } from '../packages/release-upgrade.ts';
 import { printHookFiles, simulateHookSupervisor } from './hook.ts';
 import { hookSupervisorScript, readHookFilesScript } from '../../../src/clients/linux/hook-unit.ts';
 import { escapeDollarSignsForSystemd } from '../../../src/clients/linux/sandbox.ts';
@@ -46,6 +48,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
     ]);
   if (flag === '-c' && script === snapshotRepairScripts['roll-back'])
     return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
+  if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === replacedMappedFilesScript) return printReplacedLibraries(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);

@@ -36,6 +36,7 @@ import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import type { CliActions } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { remindOfDrainedNode } from './drain-reminder.ts';
+import { checkReleaseUpgrade } from './check-release.ts';
 import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
 import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
@@ -88,6 +89,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         plan: nodes.plan(clusterState, runtime.config, []),
       });
     },
+    checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
     plan: async ({ nodes, onRefresh }) => {
       const planned = await discoverClusterAndBuildPlan(withoutMaintenanceWindows(runtime), nodes, onRefresh);
       // The web UI offers to start the newest full plan. A plan made with a non-default configuration file is only a trial, so it is not

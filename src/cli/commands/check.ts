@@ -1,27 +1,71 @@
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { sortFindingsBySeverity, formatFindings } from '../../report/plan/findings.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
+import { newRelease, oldRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
+import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
+import { addAcceptOption } from '../options.ts';
+import { formatReleaseAssessment } from '../release-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
+interface CheckOptions {
+  readonly json?: true;
+  readonly release?: number;
+  readonly accept?: readonly string[];
+}
+
 export function addCheckCommand(program: Command, session: CliSession): void {
-  program
+  const command = program
     .command('check')
     .description('check whether a run can start, and list any problems that prevent it')
     .option('--json', 'print the findings as JSON')
-    .action(async ({ json }: { json?: true }) => {
-      const actions = await session.connect();
-      const result = await actions.check();
-      const blockingRun = await findBlockingRun(actions);
-      const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...result.findings];
-      const blocked = findings.some(isBlockingFinding);
-      if (json) session.printJson({ blocked, findings: sortFindingsBySeverity(findings) });
-      else
-        session.print(
-          formatFindings(findings, session.textOptions(), formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''))),
-        );
-      session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
-    });
+    .option(
+      '--release <number>',
+      `check whether the cluster is ready for Proxmox VE ${newRelease.pveMajor}, and print the commands for the upgrade`,
+      parseRelease,
+    );
+  addAcceptOption(command, 'with --release: accept the finding with this id; can be repeated').action(async (options: CheckOptions) => {
+    const { json, release, accept } = options;
+    if (release !== undefined) return checkRelease(session, options);
+    if (accept !== undefined)
+      throw new CommandRefusedError(
+        'check takes --accept only together with --release',
+        '',
+        'to accept a finding for a run, add --accept to proxroll run',
+      );
+    const actions = await session.connect();
+    const result = await actions.check();
+    const blockingRun = await findBlockingRun(actions);
+    const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...result.findings];
+    const blocked = findings.some(isBlockingFinding);
+    if (json) session.printJson({ blocked, findings: sortFindingsBySeverity(findings) });
+    else
+      session.print(
+        formatFindings(findings, session.textOptions(), formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''))),
+      );
+    session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+  });
+}
+
+function parseRelease(text: string): number {
+  if (text !== `${newRelease.pveMajor}`)
+    throw new InvalidArgumentError(
+      `Only the upgrade from Proxmox VE ${oldRelease.pveMajor} to ${newRelease.pveMajor} is supported: ${releaseCheckCommand}`,
+    );
+  return newRelease.pveMajor;
+}
+
+async function checkRelease(session: CliSession, { json, accept = [] }: CheckOptions): Promise<void> {
+  session.setRunScope({ accept });
+  const actions = await session.connect();
+  session.printNotice('Running pve8to9 and trying the new repositories on the remaining nodes. This can take several minutes …');
+  const assessment = await actions.checkRelease();
+  const { blocked, findings, sequence } = assessment;
+  // An id that matches nothing is not an error, because the printed commands repeat the ids after their nodes have been upgraded.
+  for (const id of accept) if (!findings.some((finding) => finding.id === id)) session.printNotice(`No current finding has the id ${id}.`);
+  if (json) session.printJson({ blocked, findings: sortFindingsBySeverity(findings), sequence });
+  else session.print(formatReleaseAssessment(assessment, session.textOptions()));
+  session.exit = blocked ? Exit.blocked : Exit.ok;
 }

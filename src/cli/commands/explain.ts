@@ -4,6 +4,7 @@ import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import { pauseExplanations } from '../../report/status/pause-explanations.ts';
 import { wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
 import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
+import { releaseCheckExplanations } from '../../stages/pve/release-upgrade/explanations.ts';
 import { Exit, exitCodeExplanations } from '../exit-codes.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
@@ -46,5 +47,9 @@ export function addExplainCommand(program: Command, session: CliSession): void {
 /** Maps each code that `proxroll explain` accepts to its explanation: first the check codes, then the pause codes, then the exit codes. */
 export function getProblemExplanationsByCode(): ReadonlyMap<string, ProblemCodeExplanation> {
   const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
-  return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);
+  return new Map([
+    ...Object.entries({ ...pveCheckExplanations, ...releaseCheckExplanations }),
+    ...Object.entries(pauseExplanations),
+    ...exits,
+  ]);
 }

@@ -19,7 +19,14 @@ export type AcceptableFindingKind =
   | 'kernel-errors'
   | 'dkms'
   | 'backup'
-  | 'package-versions';
+  | 'package-versions'
+  // Only `proxroll check --release` reports the following kinds.
+  | 'pve8to9'
+  | 'repository'
+  | 'held-packages'
+  | 'unpinned-interfaces'
+  | 'renamed-interface'
+  | 'old-kernel';
 
 /** Identifies a reported problem by its kind and the affected objects, so that rewording the message does not change the problem's id. */
 export interface FindingKey {

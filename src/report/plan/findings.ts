@@ -26,15 +26,21 @@ const labelWidth = 9;
  * Formats the output of `proxroll check`. The text ends with a newline.
  *
  * @param readySummary - What the first line says if nothing blocks a run.
+ * @param blockedSummary - What the first line says otherwise.
  */
-export function formatFindings(findings: readonly Finding[], options: TextOutputOptions, readySummary = 'a run can start'): string {
+export function formatFindings(
+  findings: readonly Finding[],
+  options: TextOutputOptions,
+  readySummary = 'a run can start',
+  blockedSummary = 'A run cannot start',
+): string {
   const colourize = createColourizer(options.colour);
   const groups = groupSimilarFindings(sortFindingsBySeverity(findings));
   const paragraphs = groups.map(([first, ...similar]) => formatFinding(first, similar, options, colourize));
   return [
     formatVerdict(
       groups.map(([first]) => first),
-      readySummary,
+      { readySummary, blockedSummary },
       colourize,
     ),
     ...paragraphs,
@@ -65,12 +71,16 @@ export function sortFindingsBySeverity(findings: readonly Finding[]): readonly F
   return severityOrder.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
 }
 
-function formatVerdict(findings: readonly Finding[], readySummary: string, colourize: TextColourizer): string {
+function formatVerdict(
+  findings: readonly Finding[],
+  { readySummary, blockedSummary }: Readonly<Record<'readySummary' | 'blockedSummary', string>>,
+  colourize: TextColourizer,
+): string {
   const blocking = findings.filter(isBlockingFinding).length;
   const warnings = findings.filter((finding) => finding.severity === 'warning').length;
   const warningCount = warnings === 0 ? '' : `, ${pluralize(warnings, 'warning')}`;
   if (blocking === 0) return `${colourize('green', 'Ready')}: ${readySummary}${warningCount}.\n`;
-  return `${colourize('red', `A run cannot start: ${pluralize(blocking, 'reason')}`)}${warningCount}.\n`;
+  return `${colourize('red', `${blockedSummary}: ${pluralize(blocking, 'reason')}`)}${warningCount}.\n`;
 }
 
 /** Prefixes the title with the finding's subject, unless the text already mentions it. */

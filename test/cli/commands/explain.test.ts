@@ -4,11 +4,18 @@ import { getProblemExplanationsByCode } from '../../../src/cli/commands/explain.
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { pauseCodes } from '../../../src/model/run/pause.ts';
 import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { releaseCheckExplanations } from '../../../src/stages/pve/release-upgrade/explanations.ts';
 import { runFakeCli } from '../fake-environment.ts';
 
 test('explains every check, pause and exit code, each with a single meaning', async () => {
   // `approval` is not a preflight check, because the timer requires it before the checks run.
-  const codes = ['approval', ...preflightChecks.map(([word]) => word), ...pauseCodes, ...Object.values(Exit).map(String)];
+  const codes = [
+    'approval',
+    ...preflightChecks.map(([word]) => word),
+    ...Object.keys(releaseCheckExplanations),
+    ...pauseCodes,
+    ...Object.values(Exit).map(String),
+  ];
   assert.deepEqual([...getProblemExplanationsByCode().keys()].sort(), codes.sort());
 });
 

@@ -192,7 +192,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   },
   'end-of-support': {
     means: 'The node runs a release of Proxmox VE that no longer gets security updates. This never blocks a run.',
-    fix: 'Upgrade the cluster to the next major release by hand. proxroll does not do release upgrades.',
+    fix: 'Upgrade the cluster to the next major release. For Proxmox VE 8, `proxroll check --release 9` checks the cluster and prints the commands.',
   },
   'apt-holds': {
     means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',

@@ -1,4 +1,5 @@
 /** Warns about nodes whose Proxmox VE release gets no more updates. Such a node has nothing pending, so it would otherwise look healthy. */
+import { oldRelease, releaseCheckCommand } from '../../../../model/cluster/supported-upgrade.ts';
 import { findProxmoxSupportEnd } from '../../../../model/inventory/end-of-support.ts';
 import { hasSupportEnded } from '../../../../model/inventory/status.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
@@ -14,6 +15,9 @@ export const checkEndOfSupport: PreflightCheck = ({ allHosts, cluster, scope }) 
       subject: node,
       what: `${node} runs Proxmox VE ${getMajorVersion(pveVersion.value)}, which no longer gets security updates`,
       seen: `support ended on ${supportEndsOn}`,
-      next: 'upgrade to the next major release by hand, as https://pve.proxmox.com/wiki/Category:Upgrade describes',
+      next:
+        getMajorVersion(pveVersion.value) === oldRelease.pveMajor
+          ? `upgrade to the next major release; to check the cluster and get the commands: ${releaseCheckCommand}`
+          : 'upgrade to the next major release by hand, as https://pve.proxmox.com/wiki/Category:Upgrade describes',
     };
   });

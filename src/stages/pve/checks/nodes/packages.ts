@@ -1,6 +1,7 @@
 /** Checks that apt would only install updates: it must not switch to another release or remove packages that the node needs. */
 import { cephReleaseUpgradeSteps } from '../../../../gates/ceph-health.ts';
 import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
+import { oldRelease, releaseCheckCommand } from '../../../../model/cluster/supported-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import {
   findPackageDowngrades,
@@ -111,11 +112,18 @@ function checkDowngrades({ node, facts }: ReachableNode): readonly FindingWithou
 
 function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingWithoutCheckName[] {
   if (!facts.pending.known) return [];
+  const isGuided = facts.codename.known && facts.codename.value === oldRelease.codename;
+  const getAdvice = (product: string) =>
+    product === 'Ceph'
+      ? `upgrade the cluster manually first, in this order: ${cephReleaseUpgradeSteps}`
+      : isGuided
+        ? `upgrade the cluster first, with the commands from: ${releaseCheckCommand}`
+        : 'upgrade the cluster manually first';
   return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
     severity: 'blocker',
     subject: node,
     what: `apt on ${node} would upgrade to another release of ${product}`,
     seen: `${name} ${from} to ${to}`,
-    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or upgrade the cluster manually first${product === 'Ceph' ? `, in this order: ${cephReleaseUpgradeSteps}` : ''}`,
+    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or ${getAdvice(product)}`,
   }));
 }

@@ -1,4 +1,5 @@
 /** Checks that the apt repositories match the node's Debian release, are the same on all nodes, and will not be rejected by apt. */
+import { oldRelease, releaseCheckCommand } from '../../../../model/cluster/supported-upgrade.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import type { RepositoryFacts } from '../../../../model/cluster/node.ts';
 import {
@@ -50,8 +51,8 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
   const nodeRelease = facts.codename.value;
   const mismatched = rows.filter((row) => {
     const release = findDebianRelease(resolveSuite(row));
-    if (release === undefined) return releaseAliases.includes(stripPocket(row.suite)) && !isThirdParty(row);
-    return release !== nodeRelease && !isThirdParty(row);
+    if (release === undefined) return releaseAliases.includes(stripPocket(row.suite)) && !isThirdPartyRepository(row);
+    return release !== nodeRelease && !isThirdPartyRepository(row);
   });
   if (mismatched.length === 0) return [];
   const rowsText = [
@@ -62,7 +63,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
     subject: node,
     what: `${node} would get packages from another Debian release`,
     seen: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
-    next: `change these entries under /etc/apt on ${node} to ${nodeRelease}; proxroll does not do release upgrades`,
+    next: `change these entries under /etc/apt on ${node} to ${nodeRelease}; ${nodeRelease === oldRelease.codename ? `to upgrade to the next release instead: ${releaseCheckCommand}` : 'proxroll does not do release upgrades'}`,
   };
 }
 
@@ -74,7 +75,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
 function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
   const nodeRelease = facts.codename.known ? facts.codename.value : undefined;
   const others = rows.filter(
-    (row) => nodeRelease !== undefined && isThirdParty(row) && ![undefined, nodeRelease].includes(findDebianRelease(row.suite)),
+    (row) => nodeRelease !== undefined && isThirdPartyRepository(row) && ![undefined, nodeRelease].includes(findDebianRelease(row.suite)),
   );
   if (others.length === 0) return [];
   return {
@@ -183,7 +184,7 @@ function listSystemSuites(rows: readonly RepositoryFacts[], nodeRelease: string 
   const isSystemSuite = (row: RepositoryFacts) => {
     const release = findDebianRelease(resolveSuite(row));
     if (release === undefined || /-backports(-sloppy)?$/.test(row.suite)) return false;
-    return !isThirdParty(row) || (row.origin === undefined && [undefined, release].includes(nodeRelease));
+    return !isThirdPartyRepository(row) || (row.origin === undefined && [undefined, release].includes(nodeRelease));
   };
   return new Set(rows.filter(isSystemSuite).map(resolveSuite));
 }
@@ -195,7 +196,9 @@ function listComponents(rows: readonly RepositoryFacts[]): ReadonlySet<string> {
 
 /** Resolves an alias such as `stable-security` to its current codename, such as `trixie-security`. */
 function resolveSuite(row: RepositoryFacts): string {
-  return releaseAliases.includes(stripPocket(row.suite)) && row.codename !== undefined && !isThirdParty(row) ? row.codename : row.suite;
+  return releaseAliases.includes(stripPocket(row.suite)) && row.codename !== undefined && !isThirdPartyRepository(row)
+    ? row.codename
+    : row.suite;
 }
 
 function findDebianRelease(suite: string): string | undefined {
@@ -212,7 +215,7 @@ function stripPocket(suite: string): string {
  * Returns whether a repository belongs to a third party, meaning neither Debian nor Proxmox. The answer is based on the origin in the
  * repository's Release file, or on its URL if apt has not fetched that file yet.
  */
-function isThirdParty(row: RepositoryFacts): boolean {
+export function isThirdPartyRepository(row: RepositoryFacts): boolean {
   // Debian and Proxmox always set an origin, so a Release file without one belongs to a third party.
   if (row.origin !== undefined || row.trusted !== undefined) return !/^(Debian|Proxmox)\b/i.test(row.origin ?? '');
   return !isOfficial(row) && !looksLikeMirror(row);

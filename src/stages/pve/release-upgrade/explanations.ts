@@ -1,0 +1,51 @@
+/** Explains the findings of `proxroll check --release 9`. */
+import type { ProblemCodeExplanation } from '../../../model/run/finding.ts';
+
+export const releaseCheckExplanations = {
+  pve8to9: {
+    means: "Proxmox's checklist `pve8to9 --full` reports a problem on a node, or its report is missing or incomplete.",
+    fix: 'Do what the message says, then repeat `proxroll check --release 9`. A finding with an id can be accepted with `--accept ID`.',
+    more: 'Failures block the upgrade, and so do the warnings about boot loaders, free space, udev rules, `/etc/sysctl.conf` and shared LVM. You must decide about DKMS modules, NVIDIA vGPU, old machine versions, `lxc.cgroup` keys and roles with `VM.Monitor`. Warnings that are expected, such as running guests, are left out. `pve8to9` briefly mounts stopped containers.',
+  },
+  'release-version': {
+    means: 'A node cannot be upgraded yet: it lacks updates of Proxmox VE 8.4, it is in `excluded_nodes`, or its state is unknown.',
+    fix: 'Install the updates with `proxroll run`. While the nodes run different releases, drain the node and use `apt-get dist-upgrade` instead.',
+  },
+  'release-ceph': {
+    means: 'Ceph is older than 19.2 (Squid), or the upgrade would change its release. Proxmox VE 8 and 9 have only Squid in common.',
+    fix: 'Upgrade Ceph to Squid while all nodes run Proxmox VE 8, in the order that the finding gives.',
+  },
+  'release-sources': {
+    means: 'A repository does not work with Debian 13 (trixie), or apt 3 will not accept its key.',
+    fix: 'Correct or disable the entry. If you accept a third-party repository that has no `trixie`, the printed commands disable it.',
+    more: 'proxroll tries the new repositories in a temporary directory. It keeps mirrors, options and components, disables backports, and renames `pvetest`, `ceph-quincy` and `ceph-reef`. It changes a third-party entry only if its suite is `bookworm`.',
+  },
+  'release-packages': {
+    means: 'The simulated upgrade fails, removes packages, leaves some behind, or does not reach Proxmox VE 9.',
+    fix: 'Add the missing repository, release held packages with `apt-mark unhold`, and remove pins and `linux-image-amd64`.',
+  },
+  'release-space': {
+    means: 'The root file system has less than the 5 GB that the upgrade requires, or the 10 GB that are recommended.',
+    fix: 'Free up space, for example with `apt-get clean` and `apt autoremove`.',
+  },
+  'release-sysctl': {
+    means: '`/etc/sysctl.conf` contains settings. Debian 13 renames that file and no longer reads it.',
+    fix: 'Move the settings to a file in `/etc/sysctl.d`.',
+  },
+  'release-interfaces': {
+    means: 'A network interface in `/etc/network/interfaces` may get another name from the new kernel or systemd.',
+    fix: 'Pin the names on Proxmox VE 8 with `pve-network-interface-pinning generate`, and reboot. If you have console access, you can accept the finding instead.',
+    more: "After the upgrade, proxroll asks the new udev for each name. It cannot foresee changes that come from the new kernel's drivers.",
+  },
+  'release-unfinished': {
+    means: 'The upgrade of a node is still running, or was interrupted.',
+    fix: 'Do not reboot the node. Finish the upgrade with the commands that `proxroll check --release 9` prints.',
+    more: 'If proxroll itself does not start after a power failure, run `dpkg --configure -a; apt-get -f install` on its node first.',
+  },
+  'release-boot': {
+    means: 'An upgraded node would not boot the new kernel, or has new versions of configuration files that you had changed.',
+    fix: 'Create the missing initrd or unpin the old kernel before you reboot. Merge what you need from the `.dpkg-dist` and `.ucf-dist` files.',
+  },
+} as const satisfies Readonly<Record<string, ProblemCodeExplanation>>;
+
+export type ReleaseCheckName = keyof typeof releaseCheckExplanations;

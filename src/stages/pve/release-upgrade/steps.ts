@@ -1,0 +1,167 @@
+/** Builds the shell commands with which an administrator upgrades one node. proxroll only prints them. */
+import { aptUpdateArgv, aptUpgradeEnvironment, distUpgradeArgv, dpkgConfigureArgv } from '../../../clients/apt/apt-get.ts';
+import { listPackagesNeedingReinstall } from '../../../clients/apt/dpkg.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
+import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { replaceSystemdBootCommand, usesManagedSystemdBoot } from './checklist-rules.ts';
+import type { NodeReleaseFacts } from './inspect-node.ts';
+import { isBeforeUpgrade } from './phase.ts';
+import { newRelease, oldRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
+import { formatSedExpression, type TranslatedSourceFile } from './source-translation.ts';
+
+export interface ReleaseStep {
+  /** The node on which the administrator types the command, as root. */
+  readonly where: string;
+  readonly description: string;
+  /** One shell command, which may contain a here-document. */
+  readonly command: string;
+}
+
+export interface ReleaseStepOptions {
+  /** The node that runs proxroll. */
+  readonly ownNode: string;
+  /** The options that every proxroll command needs, such as `--config`. */
+  readonly globalArgs: readonly string[];
+  /** The accepted ids that the repeated check needs, and those that `drain` needs. */
+  readonly acceptedForCheck: readonly string[];
+  readonly acceptedForDrain: readonly string[];
+}
+
+type NodeCommand = Omit<ReleaseStep, 'where'>;
+
+/** Lists the steps that remain for the node, up to `proxroll undrain`. */
+export function buildReleaseSteps(facts: NodeReleaseFacts, options: ReleaseStepOptions): readonly ReleaseStep[] {
+  const { node, phase } = facts;
+  const onNode = (commands: readonly NodeCommand[]) => commands.map((command) => ({ where: node, ...command }));
+  const proxroll = (description: string, args: readonly string[], accepted: readonly string[] = []): ReleaseStep => ({
+    where: options.ownNode,
+    description,
+    command: posixQuoteAll(['proxroll', ...options.globalArgs, ...args, ...accepted.flatMap((id) => ['--accept', id])]),
+  });
+  const undrain = proxroll(`Once ${node} is up again, verify it and move its guests back`, ['undrain', node]);
+  if (phase === 'rebooted') return [undrain];
+  const drain = facts.isDrained ? [] : [proxroll(`Move the guests off ${node}`, ['drain', node], options.acceptedForDrain)];
+  const check = proxroll(
+    `Check that ${node} will boot. Continue only if the result is "Ready"`,
+    ['check', '--release', `${newRelease.pveMajor}`],
+    options.acceptedForCheck,
+  );
+  // A half-upgraded node may be unable to migrate its guests, so an unfinished upgrade is completed first.
+  const preparation =
+    phase === 'upgrading' ? [...onNode(listUpgradeCommands(facts)), ...drain] : [...drain, ...onNode(listUpgradeCommands(facts))];
+  return [...preparation, check, ...onNode([{ description: 'Reboot', command: 'systemctl reboot' }]), undrain];
+}
+
+function listUpgradeCommands(facts: NodeReleaseFacts): readonly NodeCommand[] {
+  const { phase, upgradeUnit, sources, kernel, installed } = facts;
+  const bootLoader =
+    usesManagedSystemdBoot(kernel) && installed['systemd-boot'] !== undefined
+      ? [
+          {
+            description: 'Replace the systemd-boot meta package, which interferes with proxmox-boot-tool',
+            command: replaceSystemdBootCommand,
+          },
+        ]
+      : [];
+  if (phase === 'upgraded') return bootLoader;
+  if (upgradeUnit.kind === 'working') return [waitForUpgrade, ...bootLoader];
+  return [
+    ...listSourceCommands(sources),
+    ...(isBeforeUpgrade(phase) ? [refreshLists, verifyCandidate, download] : [buildRepairCommand(facts), refreshLists]),
+    ...(upgradeUnit.kind === 'failed'
+      ? [{ description: 'Clear the failed attempt', command: `systemctl reset-failed ${releaseUpgradeUnit}` }]
+      : []),
+    startUpgrade,
+    waitForUpgrade,
+    ...bootLoader,
+  ];
+}
+
+const backupFolder = `/var/backups/apt-sources-${oldRelease.codename}`;
+const enterpriseSourcesPath = '/etc/apt/sources.list.d/pve-enterprise.sources';
+
+/** pve-manager 9 installs this file with the repository enabled, unless it already exists. Without a subscription, updates would then fail. */
+const writeDisabledEnterpriseSource: NodeCommand = {
+  description: 'Keep the upgrade from adding an enabled enterprise repository',
+  command: [
+    `cat >${enterpriseSourcesPath} <<'EOF'`,
+    'Types: deb',
+    'URIs: https://enterprise.proxmox.com/debian/pve',
+    `Suites: ${newRelease.codename}`,
+    'Components: pve-enterprise',
+    'Signed-By: /usr/share/keyrings/proxmox-archive-keyring.gpg',
+    'Enabled: no',
+    'EOF',
+  ].join('\n'),
+};
+
+function listSourceCommands(sources: readonly TranslatedSourceFile[]): readonly NodeCommand[] {
+  const changed = sources.filter(({ edits }) => edits.length > 0);
+  const backup = {
+    description: 'Back up the repository files',
+    // `cp -n` keeps the original files if the commands are repeated.
+    command: `mkdir -p -m 700 ${backupFolder} && cp -n -p ${posixQuoteAll(changed.map(({ path }) => path))} ${backupFolder}/`,
+  };
+  const edits = changed.map(({ path, edits: fileEdits }) => ({
+    description: `Switch ${path} to ${newRelease.codename}`,
+    command: `sed -E -i --follow-symlinks ${fileEdits.map((edit) => `-e ${posixQuote(formatSedExpression(edit))}`).join(' ')} ${posixQuote(path)}`,
+  }));
+  const hasEnterpriseFile = sources.some(({ path }) => path === enterpriseSourcesPath);
+  return [...(changed.length === 0 ? [] : [backup]), ...edits, ...(hasEnterpriseFile ? [] : [writeDisabledEnterpriseSource])];
+}
+
+/** Lists the node's repositories as they are after the printed commands, in the one-line format and without options or credentials. */
+export function listRepositoryLines(sources: readonly TranslatedSourceFile[]): readonly string[] {
+  const lines = sources
+    .flatMap(({ entries }) => entries)
+    .flatMap(({ types, uris, suites, components }) =>
+      types.flatMap((type) => uris.flatMap((uri) => suites.map((suite) => [type, uri, suite, ...components].join(' ')))),
+    );
+  return [...new Set(lines.map((line) => toSingleLine(redactLikelySecrets(line.slice(0, 1000)), 300)))];
+}
+
+const refreshLists: NodeCommand = { description: 'Fetch the package lists', command: posixQuoteAll(aptUpdateArgv()) };
+
+const verifyCandidate: NodeCommand = {
+  description: `Verify that apt offers Proxmox VE ${newRelease.pveMajor}. Stop if this prints nothing`,
+  command: `LC_ALL=C apt-get -s dist-upgrade | grep '^Inst proxmox-ve .*(${newRelease.pveMajor}\\.'`,
+};
+
+const download: NodeCommand = {
+  description: `Download the packages. Up to here, you can go back by restoring the files in ${backupFolder}`,
+  command: 'apt-get -y --download-only dist-upgrade',
+};
+
+const environment = Object.entries(aptUpgradeEnvironment).map(([name, value]) => `${name}=${value}`);
+
+const startUpgrade: NodeCommand = {
+  description: 'Start the upgrade, which cannot be undone. It keeps your configuration files, and continues if you lose the connection',
+  command: posixQuoteAll([
+    'systemd-run',
+    `--unit=${releaseUpgradeUnit}`,
+    ...environment.flatMap((assignment) => ['-E', assignment]),
+    ...distUpgradeArgv('everything'),
+  ]),
+};
+
+/** `systemctl show` is the only program used while waiting, because it keeps working while the libraries of others are being replaced. */
+const waitForUpgrade: NodeCommand = {
+  description: `Wait until it prints Result=success; you can repeat this command. To watch the upgrade: journalctl -fu ${releaseUpgradeUnit}`,
+  command:
+    `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
+    `systemctl show -p Result ${releaseUpgradeUnit} | grep =success || { journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; false; }`,
+};
+
+/** This repair needs neither Node.js nor Perl modules, which may be broken after an interrupted upgrade. */
+export const interruptedUpgradeRepair = 'dpkg --configure -a; apt-get -f install';
+
+function buildRepairCommand({ host }: NodeReleaseFacts): NodeCommand {
+  const broken = listPackagesNeedingReinstall(valueOrDefault(host.dpkgAudit, ''));
+  const reinstall = broken.length === 0 ? [] : ['--reinstall', ...broken];
+  const install = ['apt-get', '-y', '-o', 'Dpkg::Options::=--force-confold', '-f', 'install', ...reinstall];
+  // The commands are joined with `;`, because dpkg may fail on packages that only apt-get can repair.
+  const command = [dpkgConfigureArgv(), install].map((argv) => posixQuoteAll(['env', ...environment, ...argv])).join('; ');
+  return { description: 'Repair the interrupted installation', command };
+}
