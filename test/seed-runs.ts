@@ -5,7 +5,7 @@
  */
 import { stringify } from 'yaml';
 import { omitUndefined } from '../src/model/omit-undefined.ts';
-import { SeededRandom } from '../sim/runtime/random.ts';
+import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
 import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
@@ -13,7 +13,7 @@ import type { Scenario } from '../sim/scenario/scenario.ts';
 import { generateSeedWorld, formatSeedWorld } from './seed-world.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
-import type { WorldSpec } from '../sim/world/spec.ts';
+import type { NodeSpec, WorldSpec } from '../sim/world/spec.ts';
 import { scenarioActionSchema } from '../sim/scenario/action-schema.ts';
 
 export interface SeedResult {
@@ -62,10 +62,10 @@ function generateScenario(seed: number): GeneratedScenario {
   const drawn = generateSeedWorld(seed);
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
-  const { world, hooks } = drawHooks(seed, drawn.world, ownNode);
+  const { world: uniformWorld, hooks } = drawHooks(seed, drawn.world, ownNode);
   const { timer, ...start } = drawStart(seed);
   const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
-  const { drain, work = [] } = (start.trigger === undefined ? drawDrain(seed, world) : undefined) ?? {};
+  const { drain, work = [], world = uniformWorld } = (start.trigger === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
   const actions = work.map((entry) => ({ ...scenarioActionSchema.parse(entry), nth: 1 }));
   return {
     scenario: {
@@ -85,6 +85,7 @@ function generateScenario(seed: number): GeneratedScenario {
       ...formatSeedWorld({ ...drawn, config }),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
       ...(drain === undefined ? [] : [`drains ${drain}`]),
+      ...(world === uniformWorld ? [] : ['some of the other nodes already run Proxmox VE 9']),
       `swarm: ${formatFaultSwarm(chance)}`,
     ],
   };
@@ -110,11 +111,15 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
 
 interface DrainDraw {
   readonly drain: string;
+  readonly world: WorldSpec;
   /** What the operator does to the drained node, up to the undrain. */
   readonly work: readonly Readonly<Record<string, string>>[];
 }
 
-/** An eighth of the manual runs drain one node instead of patching. The node may be rebooted or be off for hours before it is undrained. */
+/**
+ * An eighth of the manual runs drain one node instead of patching. The node may be rebooted or be off for hours before it is undrained.
+ * A cluster on Proxmox VE 8 is usually in the middle of its upgrade to 9.
+ */
 function drawDrain(seed: number, world: WorldSpec): DrainDraw | undefined {
   const stream = new SeededRandom(seed).stream('drain');
   if (!stream.chance(0.125)) return undefined;
@@ -133,7 +138,20 @@ function drawDrain(seed: number, world: WorldSpec): DrainDraw | undefined {
       { when: after(minutes - stream.pick([1, 8])), node, does: 'switched-on' },
     ],
   ]);
-  return { drain: node, work: [...work, { when: after(minutes), person: 'undrains', node }] };
+  const undrain = { when: after(minutes), person: 'undrains', node };
+  if (world.nodes[node]?.pve !== 8 || !stream.chance(0.8)) return { drain: node, world, work: [...work, undrain] };
+  const upgrade = { when: after(1), person: 'upgrades-release', node };
+  return { drain: node, world: drawUpgradedNodes(stream, world, node), work: [...(stream.chance(0.5) ? [upgrade] : work), undrain] };
+}
+
+/** Puts some of the nodes other than the drained one on Proxmox VE 9, without the packages and kernels that were drawn for release 8. */
+function drawUpgradedNodes(stream: RandomStream, world: WorldSpec, drained: string): WorldSpec {
+  const nodes = Object.entries(world.nodes).map(([name, spec]): readonly [string, NodeSpec] => {
+    if (name === drained || !stream.chance(0.6)) return [name, spec];
+    const { pending: _pending, newKernel: _newKernel, kernel: _kernel, kernels: _kernels, pinnedKernel: _pinnedKernel, ...rest } = spec;
+    return [name, { ...rest, pve: 9 }];
+  });
+  return { ...world, nodes: Object.fromEntries(nodes) };
 }
 
 type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };

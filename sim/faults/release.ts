@@ -7,7 +7,7 @@ import { defineFaultSyntax, faultVmidSchema } from './syntax.ts';
 export const releaseFaults = {
   upgradesNode: (node: string, reboots: boolean): Fault => ({
     title: `a person upgrades ${node} to Proxmox VE 9${reboots ? ' and reboots it' : ''}`,
-    effect: { kind: 'upgrades-release', node },
+    effect: { kind: 'upgrades-release', node, reboots },
     inject: ({ world }) => {
       upgradeNodeToPve9(world, world.node(node));
       if (reboots) world.boot.reboot(world.node(node));

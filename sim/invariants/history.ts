@@ -87,7 +87,10 @@ export function happenedJustBefore(
 
 /** Returns whether an operator shut the node down, in which case the run is not responsible for the consequences. */
 export function wasShutDownByOperator(facts: readonly WorldLogEntry[], node: string): boolean {
-  return facts.some(({ event }) => getFaultEffect(event, 'shuts-down')?.node === node);
+  return facts.some(({ event }) => {
+    const upgrade = getFaultEffect(event, 'upgrades-release');
+    return getFaultEffect(event, 'shuts-down')?.node === node || (upgrade?.node === node && upgrade.reboots);
+  });
 }
 
 /** Returns a guest's tags, even if the guest has been deleted. */

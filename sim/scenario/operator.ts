@@ -1,6 +1,7 @@
 /** A simulated operator, who reads why a run paused and follows the advice before resuming it. */
 import type { FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
+import { releaseFaults } from '../faults/release.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { getNewestKernel } from '../hosts/node.ts';
 import type { ScenarioEnding } from './runner-types.ts';
@@ -64,6 +65,8 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
       guest.replicas = new Map([...guest.replicas].map(([node, replica]) => [node, { ...replica, syncedAtMs: world.timers.now() }]));
   for (const guest of world.guests.all) {
     const node = world.node(guest.node);
+    // The operator keeps the HA manager from moving a guest back to an older release.
+    if (code === 'undrain.not-ready' && isNamedInEnding(guest, ending)) releaseFaults.suspendsHa(guest.vmid).inject(context);
     // The operator forcibly stops a guest that ignores its shutdown if the pause names it.
     if (code === 'drain.refused' && (guest.shutdownMs === 'never' || guest.hangs) && guest.up && isNamedInEnding(guest, ending))
       operatorFaults.killsGuest(guest.vmid).inject(context);

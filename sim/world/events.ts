@@ -112,7 +112,7 @@ export type FaultEffect =
   /** This effect and the following ones are manual actions of an operator. */
   | { readonly kind: 'moves-guest'; readonly vmid: number; readonly node: string }
   | { readonly kind: 'shuts-down'; readonly node: string }
-  | { readonly kind: 'upgrades-release'; readonly node: string }
+  | { readonly kind: 'upgrades-release'; readonly node: string; readonly reboots: boolean }
   | { readonly kind: 'holds'; readonly node: string }
   | { readonly kind: 'lets-go'; readonly node: string }
   | { readonly kind: 'puts-into-maintenance'; readonly node: string }

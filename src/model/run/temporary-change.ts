@@ -43,7 +43,9 @@ export interface SilenceChange extends NodeChangeBase<'silence'> {
 export type TemporaryChange =
   | SilenceChange
   | PendingAfterHook
-  | NodeChangeBase<'ha-maintenance' | 'proxlb'>
+  | NodeChangeBase<'proxlb'>
+  /** `precondition` says what the administrator must do before the maintenance may end, if ending it right away would endanger guests. */
+  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string })
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
   | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
   /**
@@ -134,7 +136,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-maintenance': {
     name: ({ node }) => `${node} maintenance`,
     text: ({ node }) => `${node} is in HA maintenance`,
-    byHand: ({ node }) => `ha-manager crm-command node-maintenance disable ${node}`,
+    byHand: ({ node, precondition }) =>
+      `${precondition === undefined ? '' : `first ${precondition}; only then: `}ha-manager crm-command node-maintenance disable ${node}`,
   },
   noout: {
     name: ({ node }) => `${node} noout`,

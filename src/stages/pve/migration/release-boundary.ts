@@ -1,7 +1,7 @@
 /** Enforces during a run that no guest moves to an older release of Proxmox VE, neither on its way back nor through the HA manager. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getPveRelease } from '../../../model/cluster/pve-release.ts';
+import { getPveRelease, isAwaitingReleaseReboot } from '../../../model/cluster/pve-release.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import {
   describeStayOnNewerRelease,
@@ -52,7 +52,12 @@ export async function assertHaFailbackAllowed(node: string, context: RunContext,
       next: (retry) => `check the output of ha-manager status, then: ${retry}`,
     });
   const failbacks = listForbiddenHaFailbacks(maintenance, cluster);
-  if (failbacks.length > 0) throw createFailbackPause(node, failbacks, cluster);
+  if (failbacks.length === 0) return;
+  // The status and a cancelled run print the command that ends the maintenance, which must not be offered without its precondition.
+  const precondition = describeFailbackRemedy(node, failbacks, cluster);
+  if (!context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.precondition === precondition))
+    await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node, precondition } });
+  throw createFailbackPause(node, failbacks, precondition, cluster);
 }
 
 /** Returns whether the run keeps the node in HA maintenance, because ending it would move guests to an older release. */
@@ -68,19 +73,23 @@ function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: 
   return { node, isRequestQueued, lastKnownRelease: version === undefined ? undefined : getMajorVersion(version) };
 }
 
-function createFailbackPause(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): PauseError {
-  const guests = failbacks.map(({ guest }) => guest);
+function describeFailbackRemedy(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): string {
+  const target = getNodeOrThrow(cluster, node);
+  const upgrade = isAwaitingReleaseReboot(target) ? `reboot ${node}` : `upgrade and reboot ${node}`;
+  const repair = getPveRelease(target).known ? upgrade : `bring ${node} back online and finish its upgrade`;
+  const commands = formatHaIgnoreCommands(failbacks.map(({ guest }) => guest));
+  return `${repair}, or suspend HA for ${failbacks.length === 1 ? 'the guest' : 'the guests'} (${commands})`;
+}
+
+function createFailbackPause(node: string, failbacks: readonly HaFailback[], remedy: string, cluster: ClusterState): PauseError {
   const target = getNodeOrThrow(cluster, node);
   const reasons = new Set(failbacks.flatMap(({ from }) => findReleaseObstacles(getNodeOrThrow(cluster, from), target)));
   const titles = failbacks.map(({ guest, from }) => `${formatGuestTitle(guest)} from ${from}`);
-  const repair = getPveRelease(target).known ? `upgrade and reboot ${node}` : `bring ${node} back online`;
-  const [them, theyKeep] = guests.length === 1 ? ['it', 'it keeps'] : ['them', 'they keep'];
   return new PauseError('undrain.not-ready', {
     what: `${node} must stay in HA maintenance, because the HA manager would move back ${formatTruncatedList(titles)}`,
     seen: `${node}: ${[...reasons].join('; ')}`,
     next: (retry) =>
-      `${repair}, or suspend HA for ${them} so that ${theyKeep} running on the newer release: ${formatHaIgnoreCommands(guests)} ` +
-      `(undo that with --state started once no HA group prefers an older node); then: ${retry}`,
+      `${remedy}; then: ${retry}; a guest keeps running while HA is suspended, and you can set it back to --state started afterwards unless its HA group prefers ${node}`,
   });
 }
 

@@ -5,6 +5,7 @@ import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { buildNodeHealthBaseline, listNodeOsds } from '../discovery/node-selectors.ts';
+import { assertHaFailbackAllowed } from '../migration/release-boundary.ts';
 import { syncReplicasBeforeDrain } from '../migration/replica-sync.ts';
 import { planStepsAfterManualMaintenance, planStepsUpToManualMaintenance } from '../plan/node-steps.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
@@ -59,6 +60,7 @@ async function undrainNode(node: string, context: RunContext): Promise<void> {
   // Until the node has been verified, the administrator may have worked on it again, so each attempt starts from the beginning.
   if (after === undefined || findUnverifiedDrainedNode(context.state()) !== undefined) {
     await waitUntilReadyToUndrain(node, drain.before, context);
+    await assertHaFailbackAllowed(node, context);
     for (const step of drain.steps.filter(({ kind }) => kind === 'manual')) await executeStep(step, context);
     after = await recordWave({ wave: `after:${node}`, steps: planStepsAfterManualMaintenance(node, drain.steps, drain.before) }, context);
   }

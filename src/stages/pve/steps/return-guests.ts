@@ -28,7 +28,6 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange, getActiveGuestMoves } from '../migration/guest-operation.ts';
 import { getHaGuestLocations, getHaServicesBeforeMaintenance } from '../migration/ha-drain.ts';
 import { findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
-import { assertHaFailbackAllowed } from '../migration/release-boundary.ts';
 import { type ReturnState, findNextNode, dispatchReturnMoves, operationRetryDelayMs } from './return-dispatch.ts';
 
 export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
@@ -38,9 +37,6 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
     const deadlineMs = clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
     if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
-    // The step that ends HA maintenance runs in parallel and refuses for the same reason. No guest is given up on before the administrator
-    // has decided whether to upgrade the node.
-    if (step.id === buildNodeStepId(step.node, 'return')) await assertHaFailbackAllowed(step.node, context);
     await recordManuallyStoppedGuests(step.node, context);
     const mover: ReturnState = {
       ...createGuestMoverState(step, context),

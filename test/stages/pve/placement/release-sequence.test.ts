@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import { isBlockingFinding } from '../../../../src/model/run/finding.ts';
 import { gib } from '../../../../src/model/text/format.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 import { planReleaseSequence, type UnfinishedDrain } from '../../../../src/stages/pve/placement/release-sequence.ts';
 import { clusterState, config, guest, ha, node, service, standaloneNodeState } from '../../../builders.ts';
+import { assertProperty } from '../../../property.ts';
 
 const oldKernel = knownValue({ running: '6.8.12-13-pve', expected: '6.14.11-4-pve', pinned: false, installed: [] });
 const on8 = (name: string, availableGib = 48) =>
@@ -150,3 +154,32 @@ for (const returnGuests of [true, false])
     const { order, findings } = plan(clusterState({ nodes, guests }), { return_guests: returnGuests });
     assert.deepEqual([new Set(order).size, order[0], order.at(-1), findings], [64, 'pve2', 'pve1', []]);
   });
+
+test('finds a problem with a node exactly if the checks of its drain would, once the nodes before it are upgraded', () => {
+  const guestArbitrary = fc.record({ home: fc.integer({ min: 1, max: 3 }), sizeGib: fc.integer({ min: 1, max: 12 }), isHa: fc.boolean() });
+  const freeGibArbitrary = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 3, maxLength: 3 });
+  assertProperty(
+    fc.property(fc.array(guestArbitrary, { maxLength: 7 }), freeGibArbitrary, (drawn, freeGib) => {
+      const guests = drawn.map(({ home, sizeGib, isHa }, index) => vm(100 + index, `pve${home}`, sizeGib, isHa ? managed : {}));
+      const services = guests.flatMap((each) => (each.ha === undefined ? [] : [service(`vm:${each.vmid}`, each.node)]));
+      const buildState = (upgraded: readonly string[]) => {
+        const nodes = freeGib.map((free, index) => {
+          const name = `pve${index + 1}`;
+          const memory = knownValue({ totalBytes: 128 * gib, availableBytes: free * gib });
+          return node(name, { facts: { memory, pveVersion: knownValue(upgraded.includes(name) ? '9.0.3' : '8.4.14') } });
+        });
+        return clusterState({ nodes, guests, ha: knownValue(ha(services)) });
+      };
+      const { order, findings } = planReleaseSequence(buildState([]), config(noReserve), 9);
+      const refused = order.filter((manualNode, index) =>
+        runPreflightChecks(
+          buildState(order.slice(0, index)),
+          { ...config(noReserve), manualNode },
+          { when: 'start', only: [manualNode] },
+        ).some(isBlockingFinding),
+      );
+      assert.deepEqual([...new Set(findings.map(({ subject }) => subject))], refused);
+    }),
+    60,
+  );
+});

@@ -2,6 +2,7 @@
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
+import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
 import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
@@ -103,7 +104,7 @@ function describeMemoryShortage(
 ): PreflightCheckFindings {
   const first = lackingMemory[0];
   if (first === undefined) return [];
-  const others = capacities.filter((capacity) => capacity.node !== node);
+  const others = capacities.filter((capacity) => capacity.node !== node && !isOnNewerRelease(node, capacity.node, context.cluster));
   const getBytes = (capacity: GuestPlacementResult['capacities'][number]): number =>
     capacity.capacityBytes.known ? capacity.capacityBytes.value : -Infinity;
   const largestFirst = [...others].sort((a, b) => getBytes(b) - getBytes(a));

@@ -1,0 +1,18 @@
+intent: Guests must not return to a node that has the packages of release 9 but has not rebooted
+world: three-nodes-pve8
+due: []
+drain: pve2
+nodes: { pve1: { pve: 9 }, pve3: { pve: 9 } }
+guests:
+  103: { name: mail, on: pve2, memory: 4GiB, ha: { state: started } }
+do:
+  - when: +10m after run drained
+    person: upgrades-release
+    node: pve2
+    reboots: false
+  - when: +1h after run drained
+    person: abandons
+expect:
+  run: abandoned
+  nodes: { pve2: { maintenance: true } }
+  guests: { each: { running: true, interruptions: 0 }, 102: { at-home: false }, 103: { at-home: false } }

@@ -1,0 +1,21 @@
+intent: Guests that went to either release must return once the second node has been upgraded
+world: three-nodes-pve8
+due: []
+drain: pve2
+nodes: { pve3: { pve: 9 } }
+guests:
+  101: { ha: { state: started } }
+  103: { name: mail, on: pve2, memory: 4GiB, ha: { state: started } }
+  104: { name: cache, on: pve1, memory: 2GiB, ha: { state: started } }
+  121: { kind: lxc, name: proxy, on: pve3, memory: 1GiB, ha: { state: started } }
+do:
+  - when: +10m after run drained
+    person: upgrades-release
+    node: pve2
+  - when: +1h after run drained
+    person: undrains
+    node: pve2
+expect:
+  run: finished
+  nodes: { pve2: { reboots: 1, maintenance: false } }
+  guests: { each: { running: true, at-home: true } }
