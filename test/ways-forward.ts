@@ -64,6 +64,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
       setting: 'deactivate_rebalance: true',
     },
   ],
+  proxpatch: { repair: 'systemctl disable --now proxpatch.service' },
   leftovers: { repair: 'systemctl reset-failed' },
   services: { repair: 'then start it' },
   'failed-units': 'never blocks',
@@ -94,7 +95,10 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'guest-state': { repair: 'resume or stop the guest' },
   'guest-locks': { repair: 'qm unlock' },
   'guest-policy': [{ scenario: 'guest-policy-block', setting: 'guests.by_vmid.102: migrate' }],
-  'guest-moves': [{ scenario: 'passed-through-device', setting: 'guests.by_vmid.102: shutdown' }],
+  'guest-moves': [
+    { scenario: 'passed-through-device', setting: 'guests.by_vmid.102: shutdown' },
+    { scenario: 'ha-manager-may-pick-a-forbidden-node', setting: 'guests.by_vmid.102: shutdown' },
+  ],
   memory: [
     { scenario: 'overcommitted-vms-get-advice-that-works', setting: 'vm_memory: used' },
     {

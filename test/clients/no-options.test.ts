@@ -40,6 +40,7 @@ import * as systemd from '../../src/clients/linux/systemd.ts';
 import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
 import { nextBootInterfaceNameQuery } from '../../src/stages/pve/clients/release-upgrade/interface-names.ts';
 import { sha1KeyIdsQuery } from '../../src/stages/pve/clients/release-upgrade/signing-keys.ts';
+import { proxpatchConfigQuery } from '../../src/stages/pve/clients/proxpatch.ts';
 import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
 import type { Argv, ShellCommand } from '../../src/ports/shell.ts';
 import { everyClient } from './every-client.ts';
@@ -119,6 +120,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   requestHaServiceMigration: [(word) => ha.requestHaServiceMigration(at, word, 'x'), (word) => ha.requestHaServiceMigration(at, 'x', word)],
   requestHaServiceStateChange: [(word) => ha.requestHaServiceStateChange(at, word, 'started')],
   statPathsQuery: [(word) => statPathsQuery([word])],
+  proxpatchConfigQuery: [proxpatchConfigQuery],
   holdFilesQuery: [(word) => holdFilesQuery([word])],
   predictedInterfaceNamesQuery: [predictedInterfaceNamesQuery],
   nextBootInterfaceNameQuery: [nextBootInterfaceNameQuery],

@@ -98,6 +98,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
     means: "ProxLB or the HA manager's automatic rebalancing would move guests during the run.",
     fix: 'Set `deactivate_proxlb: true` or `deactivate_rebalance: true` to have proxroll disable the load balancer during the run and enable it again afterwards.',
   },
+  proxpatch: {
+    means:
+      'ProxPatch is running on a node, or would start at its next boot. Two patching tools could reboot two nodes at once. As a note, the finding lists ProxPatch settings that proxroll does not use yet.',
+    fix: 'Check with `journalctl -u proxpatch` that it is not patching, then run `systemctl disable --now proxpatch.service` on that node.',
+    more: 'Excluded nodes are checked too. If one of them is online but unreachable over SSH, the run is blocked only if another node has ProxPatch or its configuration.',
+  },
   leftovers: {
     means: 'A job from an earlier run, such as an upgrade, may still be running.',
     fix: 'Check the named unit with `systemctl status` and wait for it to finish. Then clear it with `systemctl stop` and `systemctl reset-failed`.',

@@ -20,6 +20,7 @@ import { checkHaManagerHealth } from './cluster/ha.ts';
 import { checkMemoryCapacity } from './guests/memory.ts';
 import { checkPendingPackages } from './nodes/packages.ts';
 import { checkGuestLoadBalancersInactive } from './cluster/load-balancers.ts';
+import { checkProxpatch } from './cluster/proxpatch.ts';
 import { checkQuorum } from './cluster/quorum.ts';
 import { checkNodesOnline, checkSshAccess } from './cluster/reachability.ts';
 import { checkRepositories, checkSubscription } from './nodes/repositories.ts';
@@ -55,6 +56,7 @@ export const preflightChecks = [
   ['tasks', checkRunningTasks],
   ['alerts', checkAlertmanager],
   ['proxlb', checkGuestLoadBalancersInactive],
+  ['proxpatch', checkProxpatch],
   ['leftovers', checkLeftoverSystemdUnits],
   ['services', checkEssentialNodeServices],
   ['failed-units', checkFailedUnits],

@@ -3,7 +3,10 @@ import type { ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, runCommandOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
 import { rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
-const proxlbUnit = 'proxlb.service';
+export const proxlbUnit = 'proxlb.service';
+
+/** Matches the active states of a systemd unit in which its program may be running. */
+export const runningUnitStatePattern = /^(active|activating|deactivating|reloading|refreshing)$/;
 
 /**
  * Reads whether ProxLB is running, starting or stopping on this node. systemd reports `inactive` if it is not installed.
@@ -15,7 +18,7 @@ export const isProxlbActiveQuery: Query<boolean> = rawQuery(
   (result, source) => {
     const state = result.stdout.trim();
     if (!/^[a-z-]+$/.test(state)) throw createUnparsableOutputError(source, proxlbUnit, result.stdout || result.stderr);
-    return /^(active|activating|deactivating|reloading|refreshing)$/.test(state);
+    return runningUnitStatePattern.test(state);
   },
 );
 

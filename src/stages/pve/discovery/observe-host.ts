@@ -51,7 +51,6 @@ import {
   simulateUpgrade,
   type HostPackageState,
 } from '../../../clients/apt/package-state.ts';
-import { isProxlbActiveQuery } from '../clients/proxlb.ts';
 import { unattendedUpgradesPackage, isUnattendedUpgradesActive } from '../../../clients/apt/unattended-upgrades.ts';
 import { runQueryList, runQueries, type Query, type QueryResults } from '../../../clients/core/query.ts';
 import { failedUnitsQuery, pveServiceStatesQuery, proxrollUnitsQuery } from '../../../clients/linux/systemd.ts';
@@ -65,6 +64,7 @@ import {
 } from '../clients/boot/soft-reboot.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import { redundancySystemsQuery } from '../clients/redundancy/facts.ts';
+import { getCompetingServiceQueries, readCompetingServiceFacts } from './competing-services.ts';
 import { readStorageRedundancyFacts } from './storage-redundancy.ts';
 import { readKexecBootHistory } from './quick-boot-history.ts';
 import { getAptCacheFreeBytes, getConfiguredRebootMethod } from './node-selectors.ts';
@@ -128,7 +128,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     rebootMark: rebootRequiredFileQuery,
     rebootPackages: rebootRequiredPackagesQuery,
     hold: holdFilesQuery(config.hold_paths),
-    proxlb: isProxlbActiveQuery,
+    ...getCompetingServiceQueries(target),
     active: activeTasksQuery,
     backupLogs: backupLogsQuery,
     madeBackups: finishedBackupsQuery,
@@ -152,6 +152,8 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     taskHistory,
     upFor,
     redundancySystems,
+    competingServices,
+    proxpatchFile,
     ...facts
   } = rest;
   const uptimeS = mapQueryResult(upFor, ({ programsS }) => programsS);
@@ -170,6 +172,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
     ...omitUndefined({ dkms: await readDkmsModuleFacts(target, installed) }),
     ...(await readStorageRedundancyFacts(target, redundancySystems, config)),
+    ...(await readCompetingServiceFacts(target, competingServices, proxpatchFile)),
     ...(await readNeedrestart(target, installed, changed)),
     ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
       ? {}
