@@ -18,8 +18,7 @@ import { valueOrDefault } from '../model/query-result.ts';
 import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
-import { findDrainedNode } from '../engine/journal/drained-node.ts';
-import { addDrainToRow } from './drained-node.ts';
+import { addDrainToRow, findNodeInMaintenance } from './drained-node.ts';
 
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
@@ -47,7 +46,7 @@ export async function collectInventory(
   const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
   const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
   const listRefreshes = listPackageListRefreshes(lastRun);
-  const drainedNode = lastRun && findDrainedNode(lastRun)?.node;
+  const drainedNode = findNodeInMaintenance(cluster, lastRun);
   const context: InspectionContext = {
     runtime,
     cluster,

@@ -37,6 +37,7 @@ const otherProblems: readonly Problem[] = [
   withReading({ restartReasons: knownValue(['a new kernel is installed']) }),
   withReading({ restartReasons: unknownValue('no answer') }),
   (row) => ({ ...row, skipReason: { why: 'it is on hold' } }),
+  (row) => ({ ...row, drainedSinceMs: inventoryNowMs - dayMs }),
   (row) => ({ ...row, release: { name: 'Proxmox VE 7.4', supportEndsOn: '2024-07-31' } }),
 ];
 

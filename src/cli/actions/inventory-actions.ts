@@ -8,7 +8,6 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
-import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -38,11 +37,11 @@ export function createInventoryActions(
  * compares its own plan with the approved plan.
  */
 async function findReasonToKeepPackageLists(store: StateStore, { lock }: ClusterState): Promise<string | undefined> {
-  if (lock.known && lock.value !== 'free') return 'a run on another node holds the cluster lock';
+  // A drain run installs nothing, and may keep the lock for days.
+  if (lock.known && lock.value !== 'free' && lock.value.manualNode === undefined) return 'a run on another node holds the cluster lock';
   try {
     const unfinished = await findUnfinishedRun(store);
-    // A drain run installs nothing, and may last for days.
-    if (unfinished === undefined || findDrainedNode(unfinished) !== undefined) return undefined;
+    if (unfinished === undefined || unfinished.manualNode !== undefined) return undefined;
     return 'an earlier run has not finished yet; see: proxroll status';
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;

@@ -107,7 +107,7 @@ export function assessInventory(inventory: Pick<Inventory, 'rows' | 'guestListEr
       unknown: countRows(({ whyUnknown }) => whyUnknown !== undefined),
       outOfSupport: countRows(({ isOutOfSupport }) => isOutOfSupport),
       needRestart: countRows(({ needsRestart }) => needsRestart === true),
-      skipped: countRows(({ row }) => row.skipReason !== undefined),
+      skipped: countRows(({ row }) => row.skipReason !== undefined && row.drainedSinceMs === undefined),
     },
   };
 }

@@ -54,7 +54,7 @@ export function formatDrainOutcome(state: RunState): string | undefined {
     case 'paused':
       if (isPausedForMaintenance(state)) return `${node} is drained and safe to work on`;
       if (drainedAtMs === undefined) return `${node} is not drained yet: ${paused?.what ?? 'unknown reason'}`;
-      return `${findDrainedNode(state) === undefined ? 'paused' : `${node} is still drained`}: ${paused?.what ?? 'unknown reason'}`;
+      return `undrain paused: ${paused?.what ?? 'unknown reason'}`;
     case 'abandoned':
       return `maintenance of ${node} cancelled${findUnverifiedDrainedNode(state) === undefined ? '' : ' without verifying the node'}`;
     case 'finished':

@@ -4,7 +4,7 @@
 import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
-import { describePauseWaitCondition, getPauseCodeProperties } from '../../model/run/pause.ts';
+import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
 import { listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
@@ -257,6 +257,7 @@ const stepLabels: Readonly<Record<string, string>> = {
   'protect-off': 'unset Ceph noout',
   'restart-ceph': 'restart Ceph daemons',
   'start-osds': 'start Ceph OSDs',
+  manual: 'manual maintenance',
   'guard-on': 'set reboot alert',
   'guard-off': 'remove reboot alert',
   return: 'move guests back',
@@ -297,13 +298,13 @@ export function listPauseDetails(
 ): readonly (readonly [name: string, text: string])[] {
   return [
     ['what', `${what} [${code}]`],
-    ...(step === undefined || code === 'node.drained' ? [] : [['step', formatStepTitle(step)] as const]),
+    ...(step === undefined || drain !== undefined ? [] : [['step', formatStepTitle(step)] as const]),
     ['since', `${formatDateTime(atMs)}${by === undefined ? '' : `, by ${by}`}`],
     ['seen', seen],
     ...(drain === undefined || drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)] as const]),
     ...(drain === undefined ? [] : [['timer', formatSuspendedRunsNotice(drain.node)] as const]),
     ['next', next],
-    ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes)] as const]),
+    ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes, code)] as const]),
     // A paused run does not monitor the cluster, so the line includes a time: someone may have started the guests since then.
     ...(guestsDown.length === 0 ? [] : [['down', `${guestsDown.join(', ')} (as of ${formatTimeOfDay(atMs)})`] as const]),
   ];
@@ -318,7 +319,9 @@ export function formatPauseDetails(
   return listPauseDetails(paused, guestsDown, drain).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
 }
 
-export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes): string {
+export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes, code: PauseCode): string {
+  // The votes include that of the drained node, so the cluster may have no spare vote once the administrator switches it off.
+  if (code === 'node.drained') return `${pluralize(present, 'vote')} while the drained node is up, ${needed} needed`;
   if (afterOneMore >= needed) return 'safe even if one more node fails';
   const counts = `${pluralize(present, 'vote')} now, ${needed} needed`;
   return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so guests cannot be started: ${counts}`;

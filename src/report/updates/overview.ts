@@ -132,7 +132,7 @@ function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnown
 
 /** Says since when a node has been drained, and how to end that. */
 export function formatDrainNote(node: string, sinceMs: number): string {
-  return `drained since ${formatDateTime(sinceMs)}, and no run starts before: ${formatUndrainCommand(node)}`;
+  return `drained since ${formatDateTime(sinceMs)} (to end that: ${formatUndrainCommand(node)})`;
 }
 
 export function formatDay(ms: number): string {

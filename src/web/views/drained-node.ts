@@ -35,8 +35,8 @@ export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: nu
     title: hasProblem ? `${node} is still drained` : `${node} is drained and safe to work on`,
   })}
     ${hasProblem ? markup`<p><b>${toSentence(paused?.what)}</b></p>` : emptyHtml}
-    <p>${toSentence(paused?.seen)}</p>
-    ${paused?.votes === undefined ? emptyHtml : markup`<p class="soft">Quorum: ${formatQuorumStatus(paused.votes)}</p>`}
+    <p>As of ${formatDateTime(paused?.atMs ?? sinceMs)}: ${paused?.seen ?? ''}</p>
+    ${paused?.votes === undefined ? emptyHtml : markup`<p class="soft">Quorum: ${formatQuorumStatus(paused.votes, paused.code)}</p>`}
     <p class="advice">${hasProblem ? toSentence(paused?.next) : markup`When your work is done, run <code>${formatUndrainCommand(node)}</code> on ${ownNode}.`}</p>
     ${renderTiles('phrases', tiles)}`;
 }

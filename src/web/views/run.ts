@@ -183,7 +183,7 @@ function summarizeUrgency({ code, votes }: RecordedPause, isAnythingDown: boolea
   if (code === 'asked' && !isUrgent) return { label: 'Action needed', value: 'Resume when you are ready' };
   return buildActionTile(
     isUrgent,
-    votes === undefined ? 'the run stays paused until you resume it' : `quorum: ${formatQuorumStatus(votes)}`,
+    votes === undefined ? 'the run stays paused until you resume it' : `quorum: ${formatQuorumStatus(votes, code)}`,
   );
 }
 
