@@ -142,7 +142,7 @@ function showUnit(process: SimProcess, args: readonly string[], [name = '']: rea
   const requested = args.filter((arg) => arg.startsWith('--property=')).flatMap((arg) => arg.slice('--property='.length).split(','));
   if (name === '') return showManager(process, requested);
   if (requested.includes('Conflicts')) return showConflicts(process, args);
-  if (requested.includes('UnitFileState')) return showUnitFileStates(process, args);
+  if (requested.includes('ExecStart')) return showThirdPartyServices(process, args);
   const values = getUnitProperties(process.world, process.node, name);
   for (const property of properties) {
     if (requested.length > 0 && !requested.includes(property)) continue;
@@ -160,7 +160,7 @@ function showConflicts(process: SimProcess, args: readonly string[]): number {
 }
 
 /** Prints the state of the third-party services ProxLB and ProxPatch. systemd omits `ExecStart` for a unit that does not exist. */
-function showUnitFileStates(process: SimProcess, args: readonly string[]): number {
+function showThirdPartyServices(process: SimProcess, args: readonly string[]): number {
   const { node, world } = process;
   const blocks = args
     .filter((arg) => arg.endsWith('.service'))
