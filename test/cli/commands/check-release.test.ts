@@ -372,6 +372,12 @@ for (const [title, prepare, expected] of bootObstacles)
     assert.deepEqual(listTitles(await check(program)), [expected]);
   });
 
+test('does not suggest merging the enabled enterprise source that its own commands kept out', async () => {
+  const program = await createUpgradedNode();
+  pve2(program).apt.keptConffiles.set('/etc/apt/sources.list.d/pve-enterprise.sources.dpkg-dist', 0);
+  assert.deepEqual(listTitles(await check(program)), []);
+});
+
 test('reports a DKMS module that the new kernel lacks, even if the node is on hold', async () => {
   const installed = { dkms: '3.0.10', 'r8125-dkms': '9.013-1', 'proxmox-headers-6.8.12-15-pve': '6.8.12-15' };
   const program = await createUpgradedNode({ kernel: '6.8.12-15-pve', installed });

@@ -9,6 +9,7 @@ import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { FactsBeforeReboot, InterfaceAtNextBoot, NodeReleaseFacts } from './inspect-node.ts';
 import { isKernelOfOldRelease } from './phase.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
+import { enterpriseSourcesPath } from './steps.ts';
 
 type UpgradedNode = Pick<NodeReleaseFacts, 'kernel' | 'installed'>;
 
@@ -91,7 +92,9 @@ function checkUnmergedConffiles({ unmergedConffiles: files }: FactsBeforeReboot)
   } as const;
   if (!files.known) return [{ ...warning, what: 'cannot list the .dpkg-dist and .ucf-dist files in /etc', seen: files.why }];
   // Each entry ends with the time of the file's last change.
-  const paths = files.value.map((entry) => toSingleLine(entry.slice(0, entry.lastIndexOf(' ')), 200));
+  const allPaths = files.value.map((entry) => toSingleLine(entry.slice(0, entry.lastIndexOf(' ')), 200));
+  // The printed commands disable this source on purpose, and merging the packaged version would enable it.
+  const paths = allPaths.filter((path) => path !== `${enterpriseSourcesPath}.dpkg-dist`);
   if (paths.length === 0) return [];
   const what = `the upgrade kept your version of ${pluralize(paths.length, 'configuration file')}`;
   return [{ ...warning, what, seen: `the new versions are in ${formatList(paths)}` }];

@@ -80,7 +80,7 @@ function listUpgradeCommands(facts: NodeReleaseFacts): readonly NodeCommand[] {
 }
 
 const backupFolder = `/var/backups/apt-sources-${oldRelease.codename}`;
-const enterpriseSourcesPath = '/etc/apt/sources.list.d/pve-enterprise.sources';
+export const enterpriseSourcesPath = '/etc/apt/sources.list.d/pve-enterprise.sources';
 
 /** pve-manager 9 installs this file with the repository enabled, unless it already exists. Without a subscription, updates would then fail. */
 const writeDisabledEnterpriseSource: NodeCommand = {

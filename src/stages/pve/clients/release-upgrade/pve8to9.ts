@@ -35,7 +35,7 @@ const colourCodePattern = /\u001b\[[\d;]{0,20}m/g;
 function parseReport(output: string, source: CommandOutputOrigin): readonly Pve8to9Message[] {
   const lines = output.replace(colourCodePattern, '').split('\n');
   const summaryStart = lines.lastIndexOf('= SUMMARY =');
-  if (summaryStart === -1) throw createUnparsableOutputError(source, 'the summary', lines.slice(-3).join(' '));
+  if (summaryStart === -1) throw createUnparsableOutputError(source, 'the summary', describeEndOfOutput(lines));
   const messages = splitIntoMessages(lines.slice(0, summaryStart));
   const count = (...levels: readonly string[]) => messages.filter(({ level }) => levels.includes(level)).length;
   const counted = {
@@ -58,6 +58,16 @@ function parseReport(output: string, source: CommandOutputOrigin): readonly Pve8
   );
 }
 
+/** The last lines of a report are not quoted, because the word after `PASS:` would be redacted as a password. */
+function describeEndOfOutput(lines: readonly string[]): string {
+  const heading = lines.filter(isHeading).at(-1);
+  return heading === undefined ? lines.slice(-3).join(' ') : `a report that ends in the section ${heading}`;
+}
+
+function isHeading(line: string): boolean {
+  return line.startsWith('= ') && line.endsWith(' =');
+}
+
 /** A message continues over empty and unindented lines, until the next message, heading or progress line. */
 function splitIntoMessages(lines: readonly string[]): readonly { readonly level: string; readonly parts: readonly string[] }[] {
   const messages: { level: string; parts: string[] }[] = [];
@@ -65,7 +75,7 @@ function splitIntoMessages(lines: readonly string[]): readonly { readonly level:
   for (const line of lines) {
     const level = /^(PASS|SKIP|INFO|NOTICE|WARN|FAIL): /.exec(line)?.[1];
     if (level !== undefined) messages.push({ level, parts: (openParts = [line.slice(level.length + 2)]) });
-    else if ((line.startsWith('= ') && line.endsWith(' =')) || line.endsWith('..')) openParts = undefined;
+    else if (isHeading(line) || line.endsWith('..')) openParts = undefined;
     else openParts?.push(line);
   }
   return messages;

@@ -50,6 +50,12 @@ test('rejects a report whose summary disagrees with its messages', () => {
   assert.throws(() => parsed(pve8to9Query, report.replace('FAIL: this', 'PASS: this')), /2 messages, but its summary says PASSED: 1/);
 });
 
+test('names the section in which a report was cut short, because its PASS lines would be redacted like passwords', () => {
+  const cutShort = '= CHECKING CONFIGURED STORAGES =\n\nPASS: storage is active.\n';
+  assert.throws(() => parsed(pve8to9Query, cutShort), /found a report that ends in the section = CHECKING CONFIGURED STORAGES =/);
+  assert.throws(() => parsed(pve8to9Query, 'Usage: something else\n'), /found Usage: something else/);
+});
+
 test('rejects a report without checks, a timeout and a missing program', () => {
   const empty = '= SUMMARY =\nTOTAL: 0\nPASSED: 0\nSKIPPED: 0\nWARNINGS: 0\nFAILURES: 0\n';
   assert.throws(() => parsed(pve8to9Query, empty), /no checks/);
