@@ -48,6 +48,18 @@ export const proofCatalog = {
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
     cost: { minutes: 10, cores: 0.75, memoryGib: 2 },
   },
+  'release-upgrade': {
+    usage: 'DEB',
+    summary: 'upgrades three Debian 12 nodes to Debian 13 with the commands that proxroll check --release 9 prints',
+    variants: [['bookworm']],
+    cost: { minutes: 9, cores: 0.75, memoryGib: 1.5 },
+  },
+  drain: {
+    usage: 'DEB',
+    summary: 'drains another node and then the local one, and powers each off and on before undrain',
+    variants: [['trixie']],
+    cost: { minutes: 3 },
+  },
   'update-commands': {
     usage: 'DEB',
     summary: 'update commands that succeed, break a service and hang in real Debian guests',

@@ -127,6 +127,9 @@ async function downloadProofDependencies({ command, suite, previous, ceph, insta
     case 'alertmanager':
       await (await import('./alertmanager/programs.ts')).unpackAlertingPackages('trixie');
       break;
+    case 'release-upgrade':
+      await (await import('./maintenance/trixie-packages.ts')).downloadTrixiePackages(tools);
+      break;
     case 'handover':
     case 'package-upgrade':
       await access(previous ?? (await buildPreviousReleasePackage()));

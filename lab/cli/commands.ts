@@ -11,6 +11,8 @@ import { proveExporters } from '../exporters/prove.ts';
 import { proveGuests } from '../guests/prove.ts';
 import { proveLoaders } from '../loaders/prove.ts';
 import { proveMachines } from '../machines/prove.ts';
+import { proveDrain } from '../maintenance/prove-drain.ts';
+import { proveReleaseUpgrade } from '../maintenance/prove-release-upgrade.ts';
 import { provePage } from '../page/prove.ts';
 import { proveSystems } from '../patching/other-systems.ts';
 import { provePatching } from '../patching/prove.ts';
@@ -35,6 +37,8 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   ceph: proveCeph,
   machines: proveMachines,
   patching: provePatching,
+  'release-upgrade': proveReleaseUpgrade,
+  drain: proveDrain,
   'update-commands': proveUpdateCommands,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,

@@ -2,10 +2,12 @@
  * This file runs the simulated cluster in real time behind the hosts. The simulation owns guests, HA, storages and tasks.
  * Power, packages, boots and membership come from the real hosts and are forwarded to it.
  */
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatActiveTasksFile } from '../../sim/commands/files/host-files.ts';
 import { runSimulatedCommand } from '../../sim/commands/index.ts';
+import { upgradeNodeToPve9 } from '../../sim/packages/release-change.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import { MiB } from '../../sim/world/spec.ts';
 import { World } from '../../sim/world/world.ts';
@@ -14,7 +16,7 @@ import { writeFileAtomically } from './pmxcfs.ts';
 import { getKernelRelease } from '../packages/proxmox-packages.ts';
 import type { GuestSpec, SimLatencies, WorldSpec } from '../../sim/world/spec.ts';
 import type { SimTimers } from '../../sim/runtime/timers.ts';
-import type { LabCluster } from './lab-cluster.ts';
+import type { LabCluster, LabNode } from './lab-cluster.ts';
 
 /** State changes happen in the real order but much faster, to keep the lab quick. */
 const shortLatencies: Partial<SimLatencies> = {
@@ -88,11 +90,12 @@ function toSimulatedArgv(argv: readonly [string, ...string[]]): readonly [string
   return argv[0] === 'pvesr' ? ['env', 'TZ=UTC', ...argv] : argv;
 }
 
-/** Informs the simulated cluster when a host boots, goes down or joins the quorum. */
+/** Informs the simulated cluster when a host boots, and with which release, and when it goes down or joins the quorum. */
 function forwardHostEvents(cluster: LabCluster, world: World): void {
   cluster.record.listen((entry) => {
     switch (entry.type) {
       case 'booted':
+        if (hasDebian13(cluster.node(entry.host))) upgradeNodeToPve9(world, world.node(entry.host));
         world.nodeCameUp(entry.host, { bootId: entry.bootId });
         return;
       case 'went-down':
@@ -107,6 +110,11 @@ function forwardHostEvents(cluster: LabCluster, world: World): void {
         entry satisfies never;
     }
   });
+}
+
+/** The file is read synchronously, so that the simulated cluster learns of a boot before the events that follow it. */
+function hasDebian13({ host }: LabNode): boolean {
+  return readFileSync(join(host.root, 'etc/debian_version'), 'utf8').startsWith('13.');
 }
 
 /** Keeps /etc/pve and each node's list of active tasks in sync with the simulated cluster from now on. */
