@@ -165,7 +165,10 @@ export class SimCeph {
       epoch: 120,
       flags: set.join(','),
       flags_set: [...set].sort(),
-      require_osd_release: this.#world.nodes[0]?.apt.installed.get('ceph-common')?.startsWith('18.') === true ? 'reef' : 'squid',
+      require_osd_release:
+        this.#world.nodes[0]?.pve === 8 && this.#world.nodes[0].apt.installed.get('ceph-common')?.startsWith('19.') !== true
+          ? 'reef'
+          : 'squid',
       pools: this.#pools.map(({ name, size, minSize, erasureCoded }) => ({
         pool_name: name,
         type: erasureCoded === true ? 3 : 1,

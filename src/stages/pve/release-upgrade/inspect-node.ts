@@ -93,6 +93,7 @@ export async function inspectNodeRelease(
   const phase = determineReleasePhase({
     ...state,
     changedSinceBoot,
+    libcVersion: state.installed['libc6'],
     pending: valueOrDefault(pending, undefined),
     isDrained,
     isAwaitingReboot,

@@ -20,6 +20,7 @@ export interface ReleasePhaseInput {
   readonly codename: string;
   readonly kernel: Pick<KernelFacts, 'running' | 'expected'>;
   readonly changedSinceBoot: HostFacts['changedSinceBoot'];
+  readonly libcVersion: string | undefined;
   readonly dpkgAudit: string;
   /** What apt would install from the node's current package lists. It is undefined if apt cannot tell. */
   readonly pending: PackageSet | undefined;
@@ -37,8 +38,16 @@ export function determineReleasePhase(input: ReleasePhaseInput): ReleasePhase {
   const hasNewDebian = input.codename === newRelease.codename;
   if (input.isUpgradeRunning || hasNewProxmox !== hasNewDebian) return 'upgrading';
   if (hasNewProxmox) return determinePhaseOnNewRelease(input);
-  if (input.areSourcesSwitched) return input.dpkgAudit === '' ? 'sources-switched' : 'upgrading';
+  if (input.areSourcesSwitched) return hasUpgradeBegun(input) ? 'upgrading' : 'sources-switched';
   return input.isDrained ? 'drained' : 'not-started';
+}
+
+/**
+ * A node in the phase `upgrading` gets its commands even while the check is blocked, so a broken package on a node in service is not enough
+ * evidence. The C library is among the first packages to be upgraded, and Debian 12 has version 2.36.
+ */
+function hasUpgradeBegun({ libcVersion = '0', dpkgAudit, isDrained }: ReleasePhaseInput): boolean {
+  return compareVersions(libcVersion, '2.37') >= 0 || (isDrained && dpkgAudit !== '');
 }
 
 function determinePhaseOnNewRelease(input: ReleasePhaseInput): ReleasePhase {

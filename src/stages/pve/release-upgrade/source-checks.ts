@@ -13,8 +13,8 @@ import type { ClassifiedSourceEntry } from './source-translation.ts';
 const { codename } = newRelease;
 
 export function checkSources(
-  { sources }: NodeReleaseFacts,
-  { trial, unavailable, keyrings }: FactsBeforeUpgrade,
+  { sources }: Pick<NodeReleaseFacts, 'sources'>,
+  { trial, unavailable, keyrings }: Pick<FactsBeforeUpgrade, 'trial' | 'unavailable' | 'keyrings'>,
 ): readonly ReleaseProblem[] {
   return [
     ...sources.flatMap(({ entries }) => entries).flatMap(checkTranslatedEntry),

@@ -10,7 +10,8 @@ const node = {
 };
 const healthy: FactsBeforeReboot = { renamedSysctlKeys: knownValue([]), unmergedConffiles: knownValue([]), interfaces: knownValue([]) };
 
-const listSeverities = (facts: Partial<FactsBeforeReboot>) => checkBeforeReboot(node, { ...healthy, ...facts }).map(({ severity }) => severity);
+const listSeverities = (facts: Partial<FactsBeforeReboot>) =>
+  checkBeforeReboot(node, { ...healthy, ...facts }).map(({ severity }) => severity);
 
 const interfaces: readonly (readonly [title: string, Partial<InterfaceAtNextBoot>, expected: readonly string[]])[] = [
   ['accepts an interface that keeps its name', {}, []],
@@ -29,5 +30,9 @@ for (const [title, changes, expected] of interfaces)
 
 test('blocks if the interface names or the kernel settings are unknown', () => {
   const unknown = unknownValue('no answer');
-  assert.deepEqual(listSeverities({ interfaces: unknown, renamedSysctlKeys: unknown, unmergedConffiles: unknown }), ['unknown', 'unknown', 'warning']);
+  assert.deepEqual(listSeverities({ interfaces: unknown, renamedSysctlKeys: unknown, unmergedConffiles: unknown }), [
+    'unknown',
+    'unknown',
+    'warning',
+  ]);
 });

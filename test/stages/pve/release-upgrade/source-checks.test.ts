@@ -22,8 +22,16 @@ const upgrades: readonly (readonly [title: string, Partial<PackageSet>, expected
   ['accepts an upgrade that replaces libraries', { removals: ['libnode108'] }, []],
   ['blocks if Debian stays behind', { changes: changes.slice(0, 2) }, ['blocker: base-files would be 12.4 instead of 13.x']],
   ['blocks if proxmox-ve stays behind', { changes: changes.slice(1) }, ['blocker: proxmox-ve would be 8.4.0 instead of 9.x']],
-  ['blocks if the running kernel is removed', { removals: ['proxmox-kernel-6.8.12-15-pve-signed'] }, ['blocker: proxmox-kernel-6.8.12-15-pve-signed']],
-  ['blocks if Ceph changes its release', { changes: [...changes, change('ceph-osd', '19.2.3', '20.2.0')] }, ['blocker: ceph-osd 19.2.3 to 20.2.0']],
+  [
+    'blocks if the running kernel is removed',
+    { removals: ['proxmox-kernel-6.8.12-15-pve-signed'] },
+    ['blocker: proxmox-kernel-6.8.12-15-pve-signed'],
+  ],
+  [
+    'blocks if Ceph changes its release',
+    { changes: [...changes, change('ceph-osd', '19.2.3', '20.2.0')] },
+    ['blocker: ceph-osd 19.2.3 to 20.2.0'],
+  ],
   ['warns about packages that are kept back', { keptBack: ['vim'] }, ['warning: vim']],
 ];
 
