@@ -148,7 +148,7 @@ const startUpgrade: NodeCommand = {
 
 /** `systemctl show` is the only program used while waiting, because it keeps working while the libraries of others are being replaced. */
 const waitForUpgrade: NodeCommand = {
-  description: `Wait until it prints Result=success; you can repeat this command. To watch the upgrade: journalctl -fu ${releaseUpgradeUnit}`,
+  description: `Wait until it prints Result=success; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
   command:
     `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
     `systemctl show -p Result ${releaseUpgradeUnit} | grep =success || { journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; false; }`,
