@@ -22,7 +22,7 @@ async function onDisk(work: (disk: SimDisk, clock: VirtualClock) => Promise<void
   return disk;
 }
 
-async function begin(disk: SimDisk, clock: VirtualClock, run: string, over: boolean): Promise<void> {
+async function begin(disk: SimDisk, clock: VirtualClock, run: string, over: boolean, more: { manualNode?: string } = {}): Promise<void> {
   const journal = await Journal.begin(disk.open(), clock, {
     type: 'run.began',
     run,
@@ -31,6 +31,7 @@ async function begin(disk: SimDisk, clock: VirtualClock, run: string, over: bool
     version: '0',
     cluster: 'c',
     only: [],
+    ...more,
   });
   if (over) await journal.record({ type: 'run.finished', patched: [], left: [] });
   await clock.sleep(1000);
@@ -89,6 +90,15 @@ test('returns only the runs that started before the given one', async () => {
     const earlier = async (run: string) => (await readEarlierRuns(disk.open(), run)).map((state) => state.run);
     assert.deepEqual(await earlier('20260301-0401-aaaa'), ['20260301-0400-aaaa']);
     assert.deepEqual(await earlier('20260301-0400-aaaa'), []);
+  });
+});
+
+test('returns the last ten patch runs, however many drains came after them', async () => {
+  await onDisk(async (disk, clock) => {
+    for (let minute = 10; minute < 34; minute++)
+      await begin(disk, clock, `20260301-04${minute}-aaaa`, true, minute < 22 ? {} : { manualNode: 'pve2' });
+    const runs = (await readEarlierRuns(disk.open(), '')).map(({ run }) => run);
+    assert.deepEqual([runs.length, runs[0], runs.at(-1)], [22, '20260301-0412-aaaa', '20260301-0433-aaaa']);
   });
 });
 
