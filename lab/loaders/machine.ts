@@ -6,6 +6,9 @@ import { execa } from 'execa';
 import { stretchTimeoutMs } from '../machine-load.ts';
 import type { EmulatorTools } from './tools.ts';
 
+/** cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel. */
+export const emulatedCpuModel = 'qemu64,-cx16';
+
 const bootTimeoutMs = 120_000;
 const pollIntervalMs = 200;
 /** GRUB writes to the disk before it boots anything. This delay gives a loader that writes later a chance to do so. */
@@ -52,8 +55,7 @@ export async function runEmulatorUntil<T>(
   const flash = (unit: number, file: string, more = '') => ['-drive', `if=pflash,format=raw,unit=${unit}${more},file=${file}`];
   const argv = [
     ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-    // cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel.
-    ...['-machine', 'q35', '-cpu', 'qemu64,-cx16', '-m', '512', '-display', 'none', '-nodefaults', '-serial', `file:${serial}`],
+    ...['-machine', 'q35', '-cpu', emulatedCpuModel, '-m', '512', '-display', 'none', '-nodefaults', '-serial', `file:${serial}`],
     ...flash(0, join(machine, 'usr/share/OVMF/OVMF_CODE_4M.fd'), ',readonly=on'),
     ...flash(1, variables),
     ...disks.flatMap((disk, position) => [

@@ -2,7 +2,7 @@
  * This file runs a real VM: Debian with its own kernel and `qemu-guest-agent`, in QEMU without hardware acceleration. proxroll
  * runs its commands through that agent, including the upgrade that replaces the agent.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { cp, mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
@@ -10,7 +10,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { run } from '../command.ts';
+import { emulatedCpuModel } from '../loaders/machine.ts';
 import { prepareEmulatorTools, downloadSuitePackages } from '../loaders/tools.ts';
+import { spawnWithHighPriority } from '../machine-load.ts';
 import { bootstrap } from '../rootfs.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
@@ -24,6 +26,13 @@ import type { LabTools } from '../tools.ts';
 const agent = 'qemu-guest-agent';
 const included = ['linux-image-cloud-amd64', 'initramfs-tools', agent, 'systemd-sysv', 'udev', 'dbus', 'iproute2', 'procps', 'apt-utils'];
 const diskBytes = 1536 * 1024 * 1024;
+
+/** Emulation is slow, so the VM skips work that the proof does not need, and its systemd waits longer before it gives up on a unit. */
+const kernelCommandLine = [
+  'root=/dev/vda rw console=ttyS0 quiet mitigations=off',
+  'systemd.mask=ldconfig.service systemd.mask=systemd-journal-catalog-update.service',
+  'systemd.default_device_timeout_sec=900 systemd.default_timeout_start_sec=900',
+].join(' ');
 
 /** Returns a cached folder with the VM's disk, kernel and initrd, and the agent's .deb file. The first call needs network access. */
 export async function prepareEmulatedVmDisk(suite: Suite, tools: LabTools): Promise<string> {
@@ -108,15 +117,19 @@ export class EmulatedVm implements GuestOperatingSystem {
       const { machine, env } = await prepareEmulatorTools(this.suite);
       const argv = [
         ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-        ...['-machine', 'q35', '-accel', 'tcg', '-cpu', 'max', '-smp', '1', '-m', '512', '-display', 'none', '-nodefaults'],
-        ...['-kernel', join(this.disk, 'kernel'), '-initrd', join(this.disk, 'initrd'), '-append', 'root=/dev/vda rw console=ttyS0 quiet'],
+        ...['-machine', 'q35', '-accel', 'tcg', '-cpu', emulatedCpuModel, '-smp', '1', '-m', '512', '-display', 'none', '-nodefaults'],
+        ...['-kernel', join(this.disk, 'kernel'), '-initrd', join(this.disk, 'initrd'), '-append', kernelCommandLine],
         ...['-drive', `file=${join(this.folder, 'disk')},format=raw,if=virtio`, '-serial', `file:${join(this.folder, 'serial')}`],
         ...['-netdev', 'user,id=net', '-device', 'virtio-net-pci,netdev=net,romfile=', '-device', 'virtio-serial'],
         ...['-chardev', `socket,id=agent,path=${this.socket},server=on,wait=off`],
         ...['-device', 'virtserialport,chardev=agent,name=org.qemu.guest_agent.0'],
       ];
       const outputFile = await open(join(this.folder, 'screen'), 'a');
-      this.#machine = spawn(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, stdio: ['ignore', outputFile.fd, outputFile.fd] });
+      // proxroll's timeouts for a guest agent assume a VM that runs at a normal speed, which a small share of a core cannot provide.
+      this.#machine = spawnWithHighPriority(join(machine, 'usr/bin/qemu-system-x86_64'), argv, {
+        env,
+        stdio: ['ignore', outputFile.fd, outputFile.fd],
+      });
       this.#machine.once('exit', () => void outputFile.close());
       await pollUntil(`an answer from the agent of ${this.guest.title}`, 300_000, async () =>
         (await this.#ask('guest-ping')) === undefined ? undefined : true,
