@@ -33,7 +33,9 @@ function withAnnouncedCause(cause: string, lines: readonly string[]): string {
   const announcement = stripErrorPrefix(cause);
   if (announcement !== '' && !announcement.endsWith(':')) return cause;
   const index = lines.findIndex((line) => stripErrorPrefix(line) === announcement);
-  return index === -1 ? cause : `${announcement} ${stripErrorPrefix(lines[index + 1] ?? '')}`;
+  const nextLine = lines[index + 1] ?? '';
+  // apt ends "Unable to connect to HOST:PORT:" with a colon too, but a line with a severity prefix is a separate message.
+  return index === -1 || /^[EWN]: /.test(nextLine) ? cause : `${announcement} ${stripErrorPrefix(nextLine)}`;
 }
 
 const timestampPrefix =

@@ -44,6 +44,12 @@ E: Some index files failed to download. They have been ignored, or old ones used
     boundBySha1,
   ],
   [
+    "an apt error that ends in a colon is not continued with apt's next message",
+    `E: Failed to fetch http://127.0.0.1:9/debian/dists/trixie/InRelease  Unable to connect to 127.0.0.1:9:
+E: Some index files failed to download. They have been ignored, or old ones used instead.`,
+    'Failed to fetch http://127.0.0.1:9/debian/dists/trixie/InRelease Unable to connect to 127.0.0.1:9:',
+  ],
+  [
     'a key that apt 3 does not have must be named',
     `W: OpenPGP signature verification failed: https://packages.example.com/debian stable InRelease: Sub-process /usr/bin/sqv returned an error code (1), error message is: Missing key 0123456789ABCDEF0123456789ABCDEF01234567, which is needed to verify signature.
 E: The repository 'https://packages.example.com/debian stable InRelease' is not signed.`,
