@@ -44,7 +44,8 @@ async function followReadme(runScript: RunScript): Promise<void> {
   await expect('root', '! command -v cc', 0, /^/);
   await expect('root', `npm install -g ${gitUrl} && cd / && proxroll demo --speed 0`, 0, demoSucceeded);
   await expect('user', `npm install -g --prefix ~/.local ${gitUrl} && ~/.local/bin/proxroll --version`, 0, /^\d+\.\d+\.\d+$/m);
-  await expect('user', `npx --yes ${gitUrl} --version`, 0, /^\d+\.\d+\.\d+$/m);
+  // The npx of npm 9.2 cannot prepare a git package, because it calls itself instead of npm to install the dependencies.
+  await expect('user', `npm exec --yes -- ${gitUrl} --version`, 0, /^\d+\.\d+\.\d+$/m);
   await expect('root', `npm pack ${gitUrl} && npm install -g ./proxroll-*.tgz && proxroll --version`, 0, /^\d+\.\d+\.\d+$/m);
 }
 
