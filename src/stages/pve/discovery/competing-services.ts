@@ -1,29 +1,23 @@
 /** Collects what a node has of the other tools that move guests or reboot nodes: ProxLB and ProxPatch. */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { runQueryList, type Query } from '../../../clients/core/query.ts';
+import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import type { ProxpatchFacts } from '../../../model/cluster/proxpatch.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
-import { competingServicesQuery, proxpatchConfigQuery, type CompetingServices } from '../clients/proxpatch.ts';
+import { proxpatchConfigQuery, type CompetingServices } from '../clients/proxpatch.ts';
 
 type ProxpatchFile = ProxpatchFacts['config'];
 
-interface CompetingServiceQueries {
-  readonly competingServices: Query<CompetingServices>;
-  readonly proxpatchFile: Query<ProxpatchFile>;
-}
-
 /**
- * Returns the queries to add to a node's main round trip. The configuration file of ProxPatch is always read on the local node, where an
- * administrator may have removed that package before installing proxroll. For other nodes, the `proxpatchFile` query is left out.
+ * Reads the configuration file of ProxPatch on the local node, where an administrator may have removed that package before installing
+ * proxroll. No command is sent to any other node.
  */
-export function getCompetingServiceQueries({ host }: HostShell): CompetingServiceQueries {
-  const local = host.own === true ? { proxpatchFile: proxpatchConfigQuery() } : {};
-  return { competingServices: competingServicesQuery, ...local } as CompetingServiceQueries;
+export async function readLocalProxpatchFile(target: HostShell): Promise<QueryResult<ProxpatchFile> | undefined> {
+  return target.host.own === true ? tryQuery(target, proxpatchConfigQuery()) : undefined;
 }
 
-/** Builds the facts from the results of those queries. Where ProxPatch is installed, the file that its service uses is read as well. */
+/** Builds the facts from the state of the services. Where ProxPatch is installed, the file that its service uses is read as well. */
 export async function readCompetingServiceFacts(
   target: HostShell,
   services: QueryResult<CompetingServices>,

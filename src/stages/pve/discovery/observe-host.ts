@@ -64,7 +64,8 @@ import {
 } from '../clients/boot/soft-reboot.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import { redundancySystemsQuery } from '../clients/redundancy/facts.ts';
-import { getCompetingServiceQueries, readCompetingServiceFacts } from './competing-services.ts';
+import { competingServicesQuery } from '../clients/proxpatch.ts';
+import { readCompetingServiceFacts, readLocalProxpatchFile } from './competing-services.ts';
 import { readStorageRedundancyFacts } from './storage-redundancy.ts';
 import { readKexecBootHistory } from './quick-boot-history.ts';
 import { getAptCacheFreeBytes, getConfiguredRebootMethod } from './node-selectors.ts';
@@ -104,6 +105,8 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
   const simulated = hasCachedPackageState(target) ? undefined : simulateUpgrade(target);
   simulated?.catch(() => undefined);
   const offset = await observeClock(target, clock);
+  const proxpatchFile = readLocalProxpatchFile(target);
+  proxpatchFile.catch(() => undefined);
   const results = await observeAll(target, simulated, {
     bootId: bootIdQuery,
     upFor: nodeUptimeQuery,
@@ -128,7 +131,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     rebootMark: rebootRequiredFileQuery,
     rebootPackages: rebootRequiredPackagesQuery,
     hold: holdFilesQuery(config.hold_paths),
-    ...getCompetingServiceQueries(target),
+    competingServices: competingServicesQuery,
     active: activeTasksQuery,
     backupLogs: backupLogsQuery,
     madeBackups: finishedBackupsQuery,
@@ -153,7 +156,6 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     upFor,
     redundancySystems,
     competingServices,
-    proxpatchFile,
     ...facts
   } = rest;
   const uptimeS = mapQueryResult(upFor, ({ programsS }) => programsS);
@@ -172,7 +174,7 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
     ...omitUndefined({ dkms: await readDkmsModuleFacts(target, installed) }),
     ...(await readStorageRedundancyFacts(target, redundancySystems, config)),
-    ...(await readCompetingServiceFacts(target, competingServices, proxpatchFile)),
+    ...(await readCompetingServiceFacts(target, competingServices, await proxpatchFile)),
     ...(await readNeedrestart(target, installed, changed)),
     ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
       ? {}
