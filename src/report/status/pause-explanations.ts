@@ -126,8 +126,8 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'undrain.not-ready': {
     means:
-      '`proxroll undrain` found that the node is offline, that dpkg has unfinished packages, or that the node has not rebooted since its upgrade to a new release. The node is still drained.',
-    fix: 'Start the node, repair dpkg or reboot, as the pause message says. Then repeat `proxroll undrain NODE`.',
+      '`proxroll undrain` found that the node is offline, that dpkg has unfinished packages, that the node has not rebooted since its upgrade to a new release, or that the HA manager would move guests back to it from a newer release. The node is still drained.',
+    fix: 'Start the node, repair dpkg, reboot, or suspend HA for the guests, as the pause message says. Then repeat `proxroll undrain NODE`.',
   },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
