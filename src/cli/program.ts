@@ -126,9 +126,9 @@ function addHelpHints(command: Command, name: string): void {
 
 /** The main help lists the commands by task, in this order. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
-  ['See what is pending', ['updates']],
-  ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
-  ['During a run', ['status', 'pause', 'resume', 'cancel', 'loans']],
+  ['Common commands', ['updates', 'check', 'plan', 'run', 'status']],
+  ['Before a run', ['approve', 'why-not', 'explain']],
+  ['During a run', ['pause', 'resume', 'cancel', 'loans']],
   ['After a run', ['report', 'history', 'bundle']],
   ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold']],
   ['Patch guests and other machines', ['guests', 'devices', 'key', 'trust']],

@@ -21,23 +21,23 @@ const helps: readonly [argv: string, text: string][] = [
       -V, --version        print the version
       -h, --help           show this help
 
-    See what is pending:
+    Common commands:
       updates [name]    show the pending updates of every node, guest and machine,
                         worst first
-
-    Patch the cluster:
       check             check whether a run can start, and list any problems that
                         prevent it
       plan              show what a run would do, what it would skip, and why
       run               show the plan, ask for confirmation, then start the run and
                         show its progress
+      status            show the current run, or the result of the last one
+
+    Before a run:
       approve [digest]  approve a plan for the next scheduled run
       why-not [on]      explain why a node or guest is skipped, and how to fix it
       explain [code]    explain a check, pause or exit code, and how to fix the
                         problem
 
     During a run:
-      status            show the current run, or the result of the last one
       pause             pause the run after the current step
       resume            continue a paused or interrupted run, and watch it
       cancel            end the active or paused run, and undo its temporary changes
