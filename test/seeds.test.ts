@@ -41,6 +41,14 @@ test('a seed saved as a scenario replays to the same log', async () => {
   assert.deepEqual(replayed.log, rehearsal.log);
 });
 
+test('a seed that drains a node replays to the same log, including the undrain', async () => {
+  const { rehearsal, wrong } = await runSeed(5, runProxrollAgent);
+  assert.deepEqual(wrong, []);
+  assert.ok(rehearsal.log.some((line) => line.includes('a person: proxroll undrain')));
+  const replayed = await runScenario(parseScenario(serializeSeedAsScenario(5), 'seed-5.yaml'), runProxrollAgent);
+  assert.deepEqual(replayed.log, rehearsal.log);
+});
+
 const found = new URL('seeds/', import.meta.url);
 
 // Each of these is the only test of some bug, so no change skips any of them.

@@ -12,13 +12,13 @@ const raceWindowMs = 15_000;
 export function captureHandover(world: World, node: string, journalLength: number): NodeHandover {
   const { joined, votes } = world.node(node);
   const { total, needed } = world.corosync.partition;
-  const hasOsds = world.ceph.daemons.on(node).some(({ type }) => type === 'osd');
+  const { daemons, nooutHosts } = world.ceph;
   return {
     node,
     journalLength,
     vmids: world.guests.upOn(node).map(({ vmid }) => vmid),
     keepsQuorumWithoutNode: world.nodes.length === 1 || total - (joined ? votes : 0) >= needed,
-    lacksNoout: hasOsds && !world.ceph.nooutHosts.has(node),
+    lacksNoout: !nooutHosts.has(node) && daemons.on(node).some(({ type, id }) => type === 'osd' && !nooutHosts.has(`osd.${id}`)),
   };
 }
 
