@@ -133,8 +133,11 @@ const holdDetectionMs = 60_000;
 
 function checkHoldsRespected({ facts, journal }: RunHistory): string | undefined {
   const since = new Map<string, number>();
+  // A hold keeps a node from being patched, but an operator may still drain it for manual maintenance.
   const begun = journal.flatMap(({ at, atMs, event }) =>
-    event.type === 'steps.planned' && event.wave.startsWith('before:') ? [{ at, atMs, node: event.wave.slice('before:'.length) }] : [],
+    event.type === 'steps.planned' && event.wave.startsWith('before:') && event.steps.every(({ kind }) => kind !== 'manual')
+      ? [{ at, atMs, node: event.wave.slice('before:'.length) }]
+      : [],
   );
   for (const { event, index, atMs } of facts) {
     const held = getFaultEffect(event, 'holds')?.node;
