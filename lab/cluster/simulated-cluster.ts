@@ -112,8 +112,8 @@ function forwardHostEvents(cluster: LabCluster, world: World): void {
   });
 }
 
-/** The file is read synchronously, so that the simulated cluster learns of a boot before the events that follow it. */
-function hasDebian13({ host }: LabNode): boolean {
+/** The file is read synchronously, so that a listener of the event log can act before the next event. */
+export function hasDebian13({ host }: LabNode): boolean {
   return readFileSync(join(host.root, 'etc/debian_version'), 'utf8').startsWith('13.');
 }
 

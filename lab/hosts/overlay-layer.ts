@@ -2,6 +2,7 @@
  * This file builds the overlay layer that turns the Debian base system into a node or guest: it installs packages, copies the
  * lab's files and enables services. The layer is rebuilt for each run, which takes about 3 s, so it is never stale.
  */
+import { rmSync } from 'node:fs';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -21,6 +22,8 @@ const enabledUnits = [
   ...['pve-cluster', 'corosync', 'pvedaemon', 'pveproxy', 'pvestatd', 'pvescheduler', 'pve-ha-crm', 'pve-ha-lrm', 'pve-guests'],
   ...['ssh', 'proxroll-lab-boot', 'proxroll-lab-quorum'],
 ];
+
+const unitsWithBootIdDropIn = ['proxroll', 'proxroll-metrics'];
 
 export interface OverlayLayerOptions {
   readonly name: string;
@@ -119,9 +122,14 @@ async function keepLabMountsAcrossSoftReboot(root: string): Promise<void> {
  * such mount.
  */
 async function exposeBootIdToSandbox(root: string): Promise<void> {
-  for (const unit of ['proxroll', 'proxroll-metrics']) {
+  for (const unit of unitsWithBootIdDropIn) {
     const folder = join(root, `etc/systemd/system/${unit}.service.d`);
     await mkdir(folder);
     await writeFile(join(folder, 'lab.conf'), '[Service]\nBindReadOnlyPaths=/run/boot-id:/proc/sys/kernel/random/boot_id\n');
   }
+}
+
+/** Undoes `exposeBootIdToSandbox` for a host that was upgraded to Debian 13, whose systemd cannot start a unit with that drop-in. */
+export function removeBootIdDropIns(root: string): void {
+  for (const unit of unitsWithBootIdDropIn) rmSync(join(root, `etc/systemd/system/${unit}.service.d/lab.conf`), { force: true });
 }

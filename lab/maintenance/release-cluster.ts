@@ -2,8 +2,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LabCluster } from '../cluster/lab-cluster.ts';
-import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import { attachSimulatedCluster, buildDefaultGuests, hasDebian13 } from '../cluster/simulated-cluster.ts';
 import { switchAddress } from '../hosts/network.ts';
+import { removeBootIdDropIns } from '../hosts/overlay-layer.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import { installProxroll } from '../operator/install.ts';
 import { listProxmoxPackages, type DebianPackage, type PackageFile, type ReleaseName } from '../packages/proxmox-packages.ts';
@@ -36,6 +37,10 @@ export async function createReleaseUpgradeFixture(labRun: LabRun, deb: string): 
   await trixie.addDebianPackages(await downloadTrixiePackages(tools));
   // Syncing each unpacked file to the machine's disk would take longer than the rest of the upgrade.
   for (const { host } of cluster.nodes) await writeFile(join(host.root, 'etc/dpkg/dpkg.cfg.d/proxroll-lab'), 'force-unsafe-io\n');
+  cluster.record.listen(({ type, host }) => {
+    const node = cluster.node(host);
+    if (type === 'powered-on' && hasDebian13(node)) removeBootIdDropIns(node.host.root);
+  });
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(3));
   const beganMs = Date.now();
