@@ -39,7 +39,6 @@ async function followReadme(runScript: RunScript): Promise<void> {
   await expect('root', "git config --system safe.directory '*'", 0, /^/);
   for (const account of ['root', 'user'] as const) await expect(account, `git clone ${gitUrl.replace('git+', '')}`, 0, /^/);
   await expectBuildScript('cd proxroll && ./build.sh demo', ' --speed 0', demoSucceeded);
-  await expectBuildScript('cd proxroll && ./build.sh', '', packageBuilt);
 
   await expect('root', '! command -v cc', 0, /^/);
   await expect('root', `npm install -g ${gitUrl} && cd / && proxroll demo --speed 0`, 0, demoSucceeded);
@@ -47,6 +46,9 @@ async function followReadme(runScript: RunScript): Promise<void> {
   // The npx of npm 9.2 cannot prepare a git package, because it calls itself instead of npm to install the dependencies.
   await expect('user', `npm exec --yes -- ${gitUrl} --version`, 0, /^\d+\.\d+\.\d+$/m);
   await expect('root', `npm pack ${gitUrl} && npm install -g ./proxroll-*.tgz && proxroll --version`, 0, /^\d+\.\d+\.\d+$/m);
+
+  // This comes last, because the packaging tools bring a compiler, and npm must work without one.
+  await expectBuildScript('cd proxroll && ./build.sh', '', packageBuilt);
 }
 
 async function createScriptRunner(root: string): Promise<RunScript> {
