@@ -18,6 +18,7 @@ const mayBeSilent = new Set([
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
   'debPublishTimesQuery',
+  ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',
     'drbdResourcesQuery',
@@ -68,6 +69,7 @@ const mayBeSilent = new Set([
 
 /** These queries accept any text, or only use the exit code. */
 const mayBeAnything = new Set([
+  ...['sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   'aptSettingsQuery',
   'nameServersQuery',
   'journalWarningsQuery',

@@ -4,20 +4,27 @@ import { commandTimeoutsMs, mutatingCommand, readOnlyCommand, runCommandOrThrow,
 import { createUnparsableOutputError, rawQuery, textQuery, type Query } from '../core/query.ts';
 import { parseUnitProperties } from './systemd.ts';
 
+const dpkgStatusPattern = /^(not-installed|config-files|half-installed|unpacked|half-configured|triggers-(awaited|pending)|installed)$/;
+
 /** A package that is only unpacked or half-installed counts as installed, because dpkg already owns its files. */
 export const isProxrollPackageInstalledQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'dpkg-query', '--show', '--showformat=${db:Status-Status}', 'proxroll'),
   ({ exitCode, stdout, stderr }, source) => {
     // dpkg-query exits with 1 if it has never heard of the package.
     if (exitCode === 1) return false;
-    if (exitCode !== 0 || stdout === '') throw createUnparsableOutputError(source, 'the status of the package', stderr);
+    if (exitCode !== 0 || !dpkgStatusPattern.test(stdout))
+      throw createUnparsableOutputError(source, 'the status of the package', stderr || stdout);
     return stdout !== 'not-installed' && stdout !== 'config-files';
   },
 );
 
 export const isProxrollServiceMissingQuery: Query<boolean> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', 'proxroll.service', '--property=LoadState'),
-  (text) => parseUnitProperties(text).LoadState === 'not-found',
+  (text, source) => {
+    const state = parseUnitProperties(text).LoadState;
+    if (state === undefined) throw createUnparsableOutputError(source, 'LoadState', text);
+    return state === 'not-found';
+  },
 );
 
 export async function createWebUiUser(hostShell: HostShell): Promise<void> {

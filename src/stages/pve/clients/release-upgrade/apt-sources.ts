@@ -46,6 +46,7 @@ export const aptSourceFilesQuery: Query<readonly AptSourceFile[]> = rawQuery(
     const errors = listProgramStderrLines(result, 'grep');
     const areFilesOnlyMissing = errors.length > 0 && errors.every((line) => line.endsWith('No such file or directory'));
     if (result.exitCode > 1 && !areFilesOnlyMissing) throw fail();
+    if (result.exitCode === 0 && result.stdout === '') throw createUnparsableOutputError(source, "apt's source files", 'no output');
     const files = new Map<string, string[]>();
     // Each record is the path, a NUL byte and one line. The errors quote no output, because it may contain passwords.
     for (let start = 0; start < result.stdout.length;) {

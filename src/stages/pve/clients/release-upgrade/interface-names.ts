@@ -24,9 +24,10 @@ export const pinnedInterfaceNamesQuery: Query<readonly string[]> = rawQuery(
     commandTimeoutsMs.file,
     ...splitCommandLineAtSpaces('grep -Rhs --include=*.link Name /etc/systemd/network /usr/local/lib/systemd/network'),
   ),
-  (result, _source, fail) => {
+  (result, source, fail) => {
     // grep exits with 2 if one of the folders is missing, even if it found matches in the other.
     if (result.exitCode > 2) throw fail();
+    if (result.exitCode === 0 && !result.stdout.includes('Name')) throw createUnparsableOutputError(source, 'a Name line', result.stdout);
     return nonEmptyLines(result.stdout).flatMap((line) => /^Name\s*=\s*(\S+)$/.exec(line.trim())?.[1] ?? []);
   },
 );

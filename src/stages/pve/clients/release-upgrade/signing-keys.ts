@@ -5,8 +5,11 @@ import { createUnparsableOutputError, nonEmptyLines, rawQuery, textQuery, type Q
 /** Lists the keyrings that apt trusts for every repository, except those of Debian and Proxmox. */
 export const thirdPartyKeyringsQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitCommandLineAtSpaces('find /etc/apt/trusted.gpg.d -maxdepth 1')),
-  (result, _source, fail) => {
+  (result, source, fail) => {
     if (result.exitCode > 1) throw fail();
+    // find lists the folder itself first, even if it is empty.
+    if (result.exitCode === 0 && !result.stdout.startsWith('/etc/apt/trusted.gpg.d'))
+      throw createUnparsableOutputError(source, 'a list of keyrings', result.stdout);
     return nonEmptyLines(result.stdout)
       .filter((path) => /^\/etc\/apt\/trusted\.gpg\.d\/(?!debian-archive-|proxmox-)[\w.-]+\.(gpg|asc)$/.test(path))
       .sort();
