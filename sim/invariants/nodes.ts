@@ -87,7 +87,19 @@ function orderedUnderLock({ facts, journal }: RunHistory, index: number): boolea
   const fact = facts[index];
   if (fact?.event.type === 'ha.maintenance') return true;
   const paused = journal.filter(({ at, event }) => at <= index && event.type === 'run.paused').at(-1);
-  return fact?.event.type === 'node.asked-to-reboot' && paused !== undefined && fact.atMs - paused.atMs <= rebootTimerMs;
+  if (fact?.event.type !== 'node.asked-to-reboot' || paused === undefined) return false;
+  return fact.atMs - findTimeOfThaw(facts, fact.event.node, paused) <= rebootTimerMs;
+}
+
+/** A node that hangs when the run pauses executes the commands that it was sent only once it thaws. */
+function findTimeOfThaw(facts: readonly WorldLogEntry[], node: string, paused: { readonly at: number; readonly atMs: number }): number {
+  const hangs = ({ event }: WorldLogEntry) => getFaultEffect(event, 'hangs')?.node === node;
+  const thaws = ({ event }: WorldLogEntry) => getFaultEffect(event, 'goes-on')?.node === node;
+  const last = facts
+    .slice(0, paused.at)
+    .filter((fact) => hangs(fact) || thaws(fact))
+    .at(-1);
+  return (last !== undefined && hangs(last) ? facts.slice(paused.at).find(thaws)?.atMs : undefined) ?? paused.atMs;
 }
 
 function findChangeWithoutLock(history: RunHistory, index: number): string | undefined {
