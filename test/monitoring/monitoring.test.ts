@@ -361,9 +361,10 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
       };
       return [...new Set(data.alerts.flatMap(({ state, labels }) => (state === 'firing' ? [labels.alertname] : [])))].sort();
     };
+    // A drained node suppresses ProxrollLoanOutstanding. The promtool tests show that alert firing.
     const expected = [
+      'ProxrollDrainLong',
       'ProxrollFiguresOld',
-      'ProxrollLoanOutstanding',
       'ProxrollMachineSecurityPending',
       'ProxrollPaused',
       'ProxrollRebootPending',
