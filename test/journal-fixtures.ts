@@ -24,7 +24,10 @@ export const journalsFolder = join(root, 'test', 'journals');
 export const journalScenarioNames: readonly string[] = [
   'backup-server-loses-power-in-its-upgrade',
   'backup-server-nas-and-host-are-patched',
+  'ceph-alone-is-new',
   'certificates-are-renewed',
+  'drain-and-undrain-with-ha-and-ceph',
+  'drained-own-node-is-off-for-days',
   'every-node-reboots',
   'every-node-reboots-pve8',
   'five-nodes-with-containers-and-ha',
@@ -34,6 +37,7 @@ export const journalScenarioNames: readonly string[] = [
   'guests-are-patched-after-the-nodes',
   'guests-that-fail-stop-nobody-else',
   'ha-service-fails-during-the-drain',
+  'hook-asks-to-wait-and-fails-after-the-node',
   'killed-before-a-device-gets-its-order',
   'killed-during-a-migration',
   'killed-during-a-quick-boot',
@@ -77,7 +81,9 @@ export const journalScenarioNames: readonly string[] = [
   'repository-cannot-be-reached',
   'root-runs-full-before-its-turn',
   'run-is-taken-up-after-a-machine-while-a-node-is-down',
+  'silences-survive-crashes',
   'two-nodes-with-qdevice',
+  'undrain-shows-differences-for-acceptance',
 ];
 
 export interface JournalFixture {

@@ -20,7 +20,16 @@ test('has journals of finished runs, paused runs and runs interrupted in every l
   const torn = fixtures.filter(({ text }) => !text.endsWith('\n'));
   assert.ok(torn.length > 0);
   const temporaryChanges = new Set(fixtures.flatMap(({ state }) => state.loans.map(({ kind }) => kind)));
-  assert.deepEqual([...temporaryChanges].sort(), ['closed', 'guard', 'guest-moved', 'guest-stopped', 'ha-maintenance', 'noout']);
+  assert.deepEqual([...temporaryChanges].sort(), [
+    'closed',
+    'guard',
+    'guest-moved',
+    'guest-stopped',
+    'ha-maintenance',
+    'hook',
+    'noout',
+    'silence',
+  ]);
 });
 
 /** Caches how many processes the current code needs for each scenario. */
