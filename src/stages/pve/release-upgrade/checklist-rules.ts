@@ -117,6 +117,8 @@ const rules: readonly ChecklistRule[] = [
     // A drained node has mixed suites if only some of the printed commands have been run.
     judge: ({ phase }) => (phase === 'drained' ? { kind: 'warn', next: 'switch the remaining files with the commands below' } : undefined),
   },
+  // On Proxmox VE 9, pve8to9 adds this failure to its warning about a missing microcode package, although the package is optional.
+  { level: 'FAIL', pattern: /^unable to determine installed (intel|amd64)-microcode version/, judge: alwaysExpected },
   { level: 'FAIL', pattern: /^Hyper-converged Ceph \d+ /, duplicateOf: 'release-ceph', judge: () => undefined },
 ];
 

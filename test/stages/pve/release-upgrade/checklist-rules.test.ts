@@ -48,6 +48,10 @@ const cases: readonly (readonly [Pve8to9Message['level'], text: string, verdict:
   ['FAIL', 'Found mixed old and new package repository suites: found suite trixie at a', 'blocker', 'sources-switched'],
   ['FAIL', 'Found mixed old and new package repository suites: found suite bullseye at a', 'blocker', 'drained'],
   ['FAIL', 'Hyper-converged Ceph 18 Reef', 'blocker'],
+  ['FAIL', 'unable to determine installed intel-microcode version.', '', 'upgraded'],
+  ['FAIL', 'unable to determine installed amd64-microcode version.', '', 'rebooted'],
+  ['FAIL', 'unable to determine installed corosync version.', 'blocker', 'upgraded'],
+  ['WARN', "The matching CPU microcode package 'intel-microcode' could not be found!", 'warning', 'upgraded'],
 ];
 
 for (const [level, text, verdict, phase = 'not-started'] of cases)
