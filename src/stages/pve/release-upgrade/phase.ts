@@ -53,6 +53,8 @@ function hasUpgradeBegun({ libcVersion = '0', dpkgAudit, isDrained }: ReleasePha
 function determinePhaseOnNewRelease(input: ReleasePhaseInput): ReleasePhase {
   const { kernel, changedSinceBoot, dpkgAudit, pending } = input;
   const needsReboot = kernel.running !== kernel.expected || changedSinceBoot?.known !== true || changedSinceBoot.value.length > 0;
+  // If dpkg was interrupted before the new kernel could boot, the node does not seem to be waiting for a reboot.
+  if (dpkgAudit !== '' && isKernelOfOldRelease(kernel.running)) return 'upgrading';
   // Ordinary updates also call for a reboot, so a node that is in service counts as unfinished only if it still runs the old kernel.
   if (!input.isDrained && !input.isAwaitingReboot) return 'done';
   if (dpkgAudit !== '' || pending === undefined || replacesOldRelease(pending)) return 'upgrading';

@@ -52,6 +52,13 @@ const cases: readonly (readonly [title: string, changes: Partial<ReleasePhaseInp
   ['an upgraded node that may not have rebooted', { ...rebooted, changedSinceBoot: unknownValue('no clock') }, 'upgraded'],
   ['a rebooted node', rebooted, 'rebooted'],
   ['a rebooted node with an ordinary update', { ...rebooted, pending: pendingChange('vim', '1', '2') }, 'rebooted'],
+  [
+    'a node in service on which dpkg was interrupted before the new kernel was installed',
+    { ...rebooted, isDrained: false, kernel: onOldRelease.kernel, dpkgAudit: 'half configured' },
+    'upgrading',
+  ],
+  ['an undrained node with an unrelated broken package', { ...rebooted, isDrained: false, dpkgAudit: 'half configured' }, 'done'],
+  ['an undrained node that keeps the old kernel', { ...rebooted, isDrained: false, kernel: onOldRelease.kernel }, 'done'],
   ['a node on a later release', { pveVersion: '10.0.1', codename: 'forky' }, 'done'],
   ['an undrained node', { ...rebooted, isDrained: false }, 'done'],
   ['an undrained node with an ordinary reboot due', { ...rebooted, isDrained: false, changedSinceBoot: knownValue(['libc6']) }, 'done'],
