@@ -26,8 +26,10 @@ export function formatReleaseAssessment({ blocked, findings, sequence }: Release
   const ready = `${pluralize(sequence.length, 'node')} can continue to ${product}`;
   const order = sequence.map(({ node, phase }) => (phase === 'not-started' ? node : `${node} (${phaseDescriptions[phase]})`));
   const hasUpgradeSteps = sequence.some(({ phase, steps }) => steps.length > 0 && phase !== 'upgraded' && phase !== 'rebooted');
+  const rebootable = blocked ? sequence.filter(({ phase, steps }) => phase === 'upgraded' && steps.length > 0) : [];
   return [
     formatFindings(findings, options, ready, `Not ready for ${product}`).trimEnd(),
+    ...rebootable.map(({ node }) => paragraph(`${node} can reboot: the reasons above concern only the nodes that follow it.`)),
     paragraph(`Order: ${order.join(', ')}`),
     ...(blocked ? [paragraph(`Resolve the reasons above, then repeat ${releaseCheckCommand} to get the commands for all nodes.`)] : []),
     ...(hasUpgradeSteps

@@ -372,6 +372,21 @@ for (const [title, prepare, expected] of bootObstacles)
     assert.deepEqual(listTitles(await check(program)), [expected]);
   });
 
+test('says that the upgraded node can reboot although another node cannot reach a repository', async () => {
+  const program = await createUpgradedNode();
+  program.world.node('pve3').apt.brokenRepositories.set('http://download.proxmox.com/debian/pve/', '503  Service Unavailable');
+  const assessment = await check(program);
+  assert.equal(summarizeFirstNode(assessment), 'blocked, pve2 upgraded: proxroll check, systemctl reboot, proxroll undrain');
+  assert.deepEqual(
+    assessment.sequence.slice(1).flatMap(({ steps }) => steps),
+    [],
+  );
+  assert.match((await program.calls(['check', '--release', '9'])).out, /^pve2 can reboot: /m);
+  pve2(program).kernels.pop();
+  assert.equal(summarizeFirstNode(await check(program)), 'blocked, pve2 upgraded: ');
+  assert.doesNotMatch((await program.calls(['check', '--release', '9'])).out, /can reboot/);
+});
+
 test('does not suggest merging the enabled enterprise source that its own commands kept out', async () => {
   const program = await createUpgradedNode();
   pve2(program).apt.keptConffiles.set('/etc/apt/sources.list.d/pve-enterprise.sources.dpkg-dist', 0);

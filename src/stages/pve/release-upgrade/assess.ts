@@ -7,6 +7,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { findPresentCeph } from '../discovery/node-selectors.ts';
 import { planReleaseSequence } from '../placement/release-sequence.ts';
 import { isEnforcedByDrain, runDrainGates, type WaitingDrainRun } from './drain-gates.ts';
+import type { ReleaseCheckName } from './explanations.ts';
 import type { NodeReleaseFacts } from './inspect-node.ts';
 import { listReleaseProblems } from './node-checks.ts';
 import { isBeforeUpgrade, type ReleasePhase } from './phase.ts';
@@ -39,9 +40,12 @@ export interface NodeReleasePlan {
   readonly phase: ReleasePhase | 'unknown';
   /** The repositories that the node has after its steps. The list is empty once the node has been upgraded. */
   readonly repositories: readonly string[];
-  /** While the cluster is blocked, only a node that must finish its upgrade or be undrained has steps. */
+  /** While the cluster is blocked, only a node that must finish its upgrade, can reboot or must be undrained has steps. */
   readonly steps: readonly ReleaseStep[];
 }
+
+/** These checks apply only to nodes that have not been upgraded, so their findings do not keep an upgraded node from rebooting. */
+const preUpgradeChecks: readonly string[] = ['release-sources', 'release-packages'] satisfies ReleaseCheckName[];
 
 export function assessReleaseUpgrade(input: ReleaseAssessmentInput): ReleaseAssessment {
   const { cluster, config, drain, acceptedIds, globalArgs } = input;
@@ -61,6 +65,7 @@ export function assessReleaseUpgrade(input: ReleaseAssessmentInput): ReleaseAsse
     applyAcceptance(finding, acceptedIds),
   );
   const blocked = findings.some(isBlockingFinding);
+  const isRebootBlocked = findings.some((finding) => isBlockingFinding(finding) && !preUpgradeChecks.includes(finding.check));
 
   const listAccepted = (candidates: readonly Finding[]) =>
     acceptedIds.filter((id) => candidates.some((finding) => getAcceptanceId(finding) === id));
@@ -68,7 +73,7 @@ export function assessReleaseUpgrade(input: ReleaseAssessmentInput): ReleaseAsse
   const sequence = remaining.map(([node, result]): NodeReleasePlan => {
     if (!result.known) return { node, phase: 'unknown', repositories: [], steps: [] };
     const { phase, sources, isDrained } = result.value;
-    const hasSteps = !blocked || phase === 'rebooted' || phase === 'upgrading';
+    const hasSteps = !blocked || phase === 'rebooted' || phase === 'upgrading' || (phase === 'upgraded' && isDrained && !isRebootBlocked);
     const acceptedForDrain = isDrained ? [] : listAccepted((gates.get(node) ?? []).filter(isEnforcedByDrain));
     const options = { ownNode: cluster.ownNode, globalArgs, acceptedForCheck: acceptedIds, acceptedForDrain };
     return {

@@ -44,7 +44,7 @@ export function buildReleaseSteps(facts: NodeReleaseFacts, options: ReleaseStepO
   if (phase === 'rebooted') return [undrain];
   const drain = facts.isDrained ? [] : [proxroll(`Move the guests off ${node}`, ['drain', node], options.acceptedForDrain)];
   const check = proxroll(
-    `Check that ${node} will boot. Continue only if the result is "Ready"`,
+    `Check that ${node} will boot. Continue only if the result is "Ready" or "${node} can reboot"`,
     ['check', '--release', `${newRelease.pveMajor}`],
     options.acceptedForCheck,
   );
