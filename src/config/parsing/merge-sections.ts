@@ -2,7 +2,7 @@
  * Merges sections that appear more than once in the configuration file, so that the lines that proxroll prints can be appended to any
  * existing file. Keys that contradict each other stay in the document, where the check for duplicate keys reports both lines.
  */
-import { isMap, isNode, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Document, type Node } from 'yaml';
+import { isCollection, isMap, isNode, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Document, type Node } from 'yaml';
 import { configSchema } from '../schema.ts';
 import { meansNone, splitListEntries } from './list-text.ts';
 
@@ -58,7 +58,7 @@ function unfoldDottedKey(pair: Pair, dotted: DottedMappings): Pair {
 function mergeKeys(map: YAMLMap, path: readonly string[], dotted: DottedMappings): void {
   const firstByKey = new Map<string, Pair>();
   map.items = map.items
-    .map((pair) => (path.join('.') === 'guests' ? expandPatchAll(pair) : pair))
+    .map((pair, index, pairs) => (path.join('.') === 'guests' ? expandPatchAll(pair, pairs.slice(index + 1)) : pair))
     .filter((pair) => {
       if (!isScalar(pair.key)) return true;
       const name = String(pair.key.value);
@@ -71,8 +71,12 @@ function mergeKeys(map: YAMLMap, path: readonly string[], dotted: DottedMappings
   for (const { key, value } of map.items) if (isScalar(key) && isMap(value)) mergeKeys(value, [...path, String(key.value)], dotted);
 }
 
-/** Turns `patch: all` into `patch_all: true`, so that a second `patch` key can still hold the options of individual guests. */
-function expandPatchAll(pair: Pair): Pair {
+/**
+ * Turns `patch: all` into `patch_all: true`, so that a second `patch` key can still hold the options of individual guests. If `patch: none`
+ * follows, the key is left as it is, so that the contradiction is reported.
+ */
+function expandPatchAll(pair: Pair, following: readonly Pair[]): Pair {
+  if (following.some((other) => isScalar(other.key) && other.key.value === 'patch' && isExplicitlyEmpty(other.value))) return pair;
   const { key, value } = pair;
   const isPatchAll = isScalar(key) && key.value === 'patch' && isScalar(value) && /^(all|\*)$/i.test(String(value.value));
   return isPatchAll ? new Pair(createScalar('patch_all', key), createScalar(true, value)) : pair;
@@ -84,6 +88,8 @@ function mergeValues(first: unknown, second: unknown, path: readonly string[], d
   if (!isNode(first) || !isNode(second) || first.anchor !== undefined || second.anchor !== undefined) return undefined;
   if (isBlank(second) || isSameValue(first, second)) return first;
   if (isBlank(first)) return second;
+  // An empty value after a filled one is meant to replace it, and merging the two would silently keep the earlier entries.
+  if (isExplicitlyEmpty(second) && !isExplicitlyEmpty(first)) return undefined;
   const name = path.join('.');
   if (additiveLists.has(name)) return joinLists(first, second);
   if (!mayMergeMappings(path, [first, second], dotted)) return undefined;
@@ -98,6 +104,10 @@ function mergeValues(first: unknown, second: unknown, path: readonly string[], d
 /** A key has no value if all lines below it are commented out. */
 function isBlank(value: Node): boolean {
   return isScalar(value) && value.value === null;
+}
+
+function isExplicitlyEmpty(value: unknown): boolean {
+  return isScalar(value) ? meansNone(value.value) : isCollection(value) && value.items.length === 0;
 }
 
 function isSameValue(first: Node, second: Node): boolean {
