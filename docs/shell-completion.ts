@@ -1,4 +1,5 @@
 /** Generates the completions for bash and zsh. Both read the names of runs, plans and nodes from the file system. */
+import { stageOptionValues } from '../src/cli/options.ts';
 import { listCliCommands, type CliCommandInfo } from './command-tree.ts';
 
 /** Infers what to complete from the name of an argument, or of an option's value. */
@@ -13,7 +14,7 @@ const listOptionsByKind = (kind: 'node' | 'file' | 'plan') => [
   ...new Set(
     listCliCommands()
       .flatMap((command) => command.options)
-      .filter(({ value = '' }) => getValueKind(value.slice(1, -1)) === kind)
+      .filter(({ names, value = '' }) => !names.includes('--stage') && getValueKind(value.slice(1, -1)) === kind)
       .flatMap(({ names }) => names),
   ),
 ];
@@ -65,6 +66,7 @@ _proxroll() {
   case $before in
     ${listOptionsByKind('file').join(' | ')}) mapfile -t COMPREPLY < <(compgen -f -- "$current"); return ;;
     ${listOptionsByKind('node').join(' | ')}) mapfile -t COMPREPLY < <(compgen -W "$(_proxroll_nodes)" -- "$current"); return ;;
+    --stage) mapfile -t COMPREPLY < <(compgen -W "${stageOptionValues.join(' ')}" -- "$current"); return ;;
     ${listOptionsByKind('plan').join(' | ')}) mapfile -t COMPREPLY < <(compgen -W "$(_proxroll_plans)" -- "$current"); return ;;
   esac
   case $path in
@@ -120,6 +122,7 @@ _proxroll() {
   case \${words[CURRENT-1]} in
     ${listOptionsByKind('file').join(' | ')}) _files; return ;;
     ${listOptionsByKind('node').join(' | ')}) values=(/etc/pve/nodes/*(N:t)); compadd -a values; return ;;
+    --stage) values=(${stageOptionValues.join(' ')}); compadd -a values; return ;;
     ${listOptionsByKind('plan').join(' | ')}) values=(/var/lib/proxroll/plans/*-*.json(N:t:r)); values=(\${values##*-}); compadd -a values; return ;;
   esac
   case $path_of in

@@ -9,8 +9,11 @@ export interface NodeAndStageFilterOptions {
   readonly renew?: true;
 }
 
+/** The values that the help and the shell completions offer for `--stage`. */
+export const stageOptionValues = ['pve', 'guests', 'machines', 'unifi', 'certificates', 'exporters'] as const;
+
 export function addNodeAndStageOptions(command: Command): Command {
-  const stages = 'limit the run to this stage: pve, guests, machines, unifi, certificates or exporters; can be repeated';
+  const stages = `limit the run to this stage: ${stageOptionValues.slice(0, -1).join(', ')} or ${stageOptionValues.at(-1)}; can be repeated`;
   return command
     .option('--node <name>', 'limit the run to this node; can be repeated', collectRepeatedOption)
     .option('--stage <name>', stages, collectRepeatedOption);

@@ -22,6 +22,7 @@ const cases: readonly (readonly [line: string, offered: readonly string[]])[] = 
   ['proxroll history diff 20261122-0400-3fa9 20261129', ['20261129-0400-77aa']],
   ['proxroll hold pv', ['pve1', 'pve2']],
   ['proxroll run --node pve2', ['pve2']],
+  ['proxroll run --stage p', ['pve']],
   ['proxroll report lat', ['latest']],
   ['proxroll report 77aa', ['20261129-0400-77aa']],
   ['proxroll why-not pv', ['pve1', 'pve2']],
@@ -69,7 +70,7 @@ _describe() { [[ $1 == -o ]] && shift; local list=$2; print -l -- "\${(@)\${(P)l
 compadd() { shift; print -l -- "\${(P@)1}" }
 _files() { print files }
 autoload +X -U _proxroll
-for line in 'proxroll hist' 'proxroll status --f' 'proxroll report x' 'proxroll hold x' 'proxroll run --plan x' 'proxroll report -o x'; do
+for line in 'proxroll hist' 'proxroll status --f' 'proxroll report x' 'proxroll hold x' 'proxroll run --plan x' 'proxroll report -o x' 'proxroll run --stage x'; do
   words=(\${(z)line}); CURRENT=\${#words}; print "[$line]"; _proxroll
 done`;
     const { stdout } = await run('zsh', ['-f', '-c', script]);
@@ -82,6 +83,7 @@ done`;
     assert.ok(offered('proxroll status --f').includes('--follow'));
     assert.deepEqual(offered('proxroll report x'), ['20261122-0400-3fa9', '20261129-0400-77aa', 'latest']);
     assert.deepEqual(offered('proxroll run --plan x'), ['0123456789ab']);
+    assert.deepEqual(offered('proxroll run --stage x'), ['pve', 'guests', 'machines', 'unifi', 'certificates', 'exporters']);
     assert.deepEqual(offered('proxroll hold x'), ['pve1', 'pve2']);
     assert.deepEqual(offered('proxroll report -o x'), ['files']);
   }),
