@@ -937,6 +937,12 @@ test('hold refuses to write a file that no run would read', async () => {
   assert.equal(exit, 2);
 });
 
+test('unhold mentions no reason if the hold had none', async () => {
+  const unhold = async (text: string) => (await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding(text) } })).out;
+  assert.equal(await unhold('reason: \n'), 'pve2 is no longer on hold.\n');
+  assert.equal(await unhold('until: 2027-02-01\nreason: \n'), 'pve2 is no longer on hold. The hold was: until: 2027-02-01\n');
+});
+
 test('unhold reports when the node is still on hold or was not on hold', async () => {
   const site = await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding('backup server moves', '/srv/maintenance') } });
   assert.match(

@@ -108,6 +108,7 @@ async function unhold(session: CliSession, target: HoldTarget, options: Omit<Hol
   if (options.json) session.printJson({ ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: existing?.text }) });
   else if (other !== 'none') session.print(formatHoldStatus({ ...omitUndefined({ node }), known: true, ...other }));
   else if (existing === undefined) session.print(`${title} was not on hold.`);
+  else if (formatHoldSummary(existing.text) === '') session.print(`${title} is no longer on hold.`);
   else session.print(`${title} is no longer on hold. The hold was: ${summarizeHoldFile(existing)}`);
 }
 
@@ -143,7 +144,7 @@ async function confirmHoldChange(
 }
 
 function summarizeHoldFile({ text }: HoldFileContents): string {
-  return toSingleLine(formatHoldSummary(text)) || 'an empty file';
+  return toSingleLine(formatHoldSummary(text)) || 'no reason given';
 }
 
 /**

@@ -30,10 +30,10 @@ export function isProxrollHoldFile(text: string): boolean {
   return /^(until: \S+\n)?reason:[^\n]*$/.test(text.trim());
 }
 
-/** Joins the lines of a hold file into one line. */
+/** Joins the lines of a hold file into one line, and leaves out a reason that is empty. */
 export function formatHoldSummary(text: string): string {
   const lines = text.split('\n').map((line) => line.trim());
-  const words = lines.filter((line) => line !== '').join(', ');
+  const words = lines.filter((line) => line !== '' && line !== 'reason:').join(', ');
   return parseHoldExpiry(text) === 'strange' ? `${words} (not a valid date, so the hold does not expire)` : words;
 }
 
