@@ -101,7 +101,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'reboot.unsafe': {
     means:
-      'The last check before a reboot failed: quorum would be lost, or a guest is still running on the node. The node is patched but has not rebooted.',
+      'The last check before a reboot or manual maintenance failed: quorum would be lost, or a guest is still running on the node. The node has not rebooted, and you must not power it off.',
     fix: 'Bring any offline node back online, or migrate the remaining guest to another node.',
   },
   'reboot.refused': {

@@ -79,7 +79,7 @@ async function assertMonitorsSafeToStop(step: Step, monitors: readonly CephDaemo
     if (!safety.known) return safety.why;
     return safety.value.safe ? undefined : safety.value.why;
   });
-  if (problem !== undefined) throw buildUnsafeRebootPause(step.node, `Ceph cannot spare ${formatCephDaemons(monitors)}`, problem);
+  if (problem !== undefined) throw buildUnsafeRebootPause(step, `Ceph cannot spare ${formatCephDaemons(monitors)}`, problem);
 }
 
 async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context: RunContext): Promise<void> {
@@ -96,7 +96,7 @@ async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context
     const degraded = listDegradedFileSystems({ cephFs: cephFs.value });
     return degraded.length === 0 ? undefined : `a metadata server of ${formatList(degraded)} is not active`;
   });
-  if (problem !== undefined) throw buildUnsafeRebootPause(step.node, 'no other metadata server has taken over CephFS', problem);
+  if (problem !== undefined) throw buildUnsafeRebootPause(step, 'no other metadata server has taken over CephFS', problem);
 }
 
 async function stopOsds(
@@ -117,11 +117,11 @@ async function stopOsds(
     upIds = osdMap.known ? new Set(osdMap.value.osdStates.flatMap(({ id, isUp }) => (isUp ? [String(id)] : []))) : undefined;
     if (!osdMap.known) return osdMap.why;
     const lost = otherOsds.filter(({ id }) => upIds?.has(id) === false);
-    if (lost.length > 0) throw buildUnsafeRebootPause(node, 'Ceph has just lost other OSDs', `down: ${formatCephDaemons(lost)}`);
+    if (lost.length > 0) throw buildUnsafeRebootPause(step, 'Ceph has just lost other OSDs', `down: ${formatCephDaemons(lost)}`);
     const up = osds.filter(({ id }) => upIds?.has(id) === true);
     return isStopping && up.length > 0 ? `Ceph has not marked ${formatCephDaemons(up)} as down` : undefined;
   });
-  if (problem !== undefined && upIds === undefined) throw buildUnsafeRebootPause(node, 'Ceph stopped responding', problem);
+  if (problem !== undefined && upIds === undefined) throw buildUnsafeRebootPause(step, 'Ceph stopped responding', problem);
   if (problem !== undefined) await warnAboutStall(node, problem, context);
 }
 
@@ -179,9 +179,9 @@ async function pollUntilNoProblem(
   }
 }
 
-function buildUnsafeRebootPause(node: string, cause: string, seen: string): PauseError {
+function buildUnsafeRebootPause({ node, kind }: Step, cause: string, seen: string): PauseError {
   return new PauseError('reboot.unsafe', {
-    what: `cannot reboot ${node}: ${cause}`,
+    what: kind === 'manual' ? `it is not safe to work on ${node}: ${cause}` : `cannot reboot ${node}: ${cause}`,
     seen,
     next: 'check ceph -s, and wait until Ceph has recovered; then: proxroll resume',
   });

@@ -247,6 +247,11 @@ function getFirstFailureReason(readings: readonly QueryResult<unknown>[]): strin
   return readings.flatMap((reading) => (reading.known ? [] : [reading.why]))[0] ?? '';
 }
 
+/** The last checks of a reboot also guard a drain, which reboots nothing. */
+function formatRefusal(node: string, context: RunContext): string {
+  return node === context.state().manualNode ? `it is not safe to work on ${node}` : `cannot reboot ${node}`;
+}
+
 const quorumTimeoutMs = 30_000;
 
 const preRebootStateCache = new SingleUseStepCache<PreRebootState>();
@@ -337,7 +342,7 @@ async function assertNodeEmpty(
   );
   if (here.length + unknownVms.length > 0)
     throw new PauseError('reboot.unsafe', {
-      what: `cannot reboot ${node}: guests are running on it`,
+      what: `${formatRefusal(node, context)}: guests are running on it`,
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started these guests on ${node}, then: proxroll resume`,
     });
@@ -359,7 +364,7 @@ async function assertQuorum(node: string, cluster: ClusterState, context: RunCon
     if (membership.quorum.known && now.quorate && now.totalVotes >= membership.quorum.value.totalVotes) return;
     if (clock.elapsed() >= deadlineMs || context.stop.aborted)
       throw new PauseError('reboot.unsafe', {
-        what: `cannot reboot ${node}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
+        what: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
         seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
         next: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
       });
