@@ -24,8 +24,12 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
   const autostarting = here.filter(
     (guest) => guest.config.known && guest.config.value.onBoot && (guest.ha === undefined || shutDown.includes(guest)),
   );
+  const hasProxlb = changes.some((change) => change.kind === 'proxlb' && change.node === node);
   return {
-    what: `${node} is drained, and it is safe to work on it or power it off`,
+    what:
+      running.length === 0
+        ? `${node} is drained, and it is safe to work on it or power it off`
+        : `${node} is drained, but guests are still running on it, so shut it down cleanly before you cut its power`,
     seen: [
       running.length === 0 ? `no guest runs on ${node}` : `still running, as the policy "leave" allows: ${formatTitles(running)}`,
       ...(has('ha-maintenance') ? ['it is in HA maintenance'] : []),
@@ -33,6 +37,9 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
       ...(shutDown.length === 0 ? [] : [`shut down for the maintenance: ${formatTitles(shutDown)}`]),
       ...(stopped.length === 0 ? [] : [`already stopped, and left on ${node}: ${formatTitles(stopped)}`]),
       ...(autostarting.length === 0 ? [] : [`set to start whenever ${node} boots, even before undrain: ${formatTitles(autostarting)}`]),
+      ...(hasProxlb
+        ? [`ProxLB may start when ${node} boots and move guests onto it, so stop it after each boot (systemctl stop proxlb.service)`]
+        : []),
       ...(has('silence') ? ['its Alertmanager silences end now, so create your own if you need them'] : []),
     ].join('; '),
     next: `when your work is done: proxroll undrain ${node}`,

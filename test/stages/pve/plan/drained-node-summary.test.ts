@@ -51,3 +51,20 @@ test('names every guest that stays on the node or is down because of it', () => 
     'its Alertmanager silences end now, so create your own if you need them',
   ]);
 });
+
+test('does not call it safe to cut the power while a guest is running on the node', () => {
+  const guests = knownValue([buildGuest(101, 'pve2', false)]);
+  assert.equal(
+    describeDrainedNode('pve2', { guests }, [{ kind: 'guest-left', vmid: 101, ...onPve2 }]).what,
+    'pve2 is drained, but guests are still running on it, so shut it down cleanly before you cut its power',
+  );
+});
+
+test('warns about ProxLB only if it was stopped on the drained node', () => {
+  const describe = (node: string) => describeDrainedNode('pve2', { guests: knownValue([]) }, [{ kind: 'proxlb', node }]).seen;
+  assert.equal(describe('pve1'), 'no guest runs on pve2');
+  assert.equal(
+    describe('pve2'),
+    'no guest runs on pve2; ProxLB may start when pve2 boots and move guests onto it, so stop it after each boot (systemctl stop proxlb.service)',
+  );
+});
