@@ -6,7 +6,6 @@ import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
-import { buildRunStatusJson } from '../../report/status/status.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
@@ -43,7 +42,7 @@ async function drain(session: CliSession, node: string, { accept, dryRun, yes, j
   session.setNodeToDrain(node);
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
-  if (blockingRun !== undefined) return reportUnfinishedRun(session, node, blockingRun, json === true);
+  if (blockingRun !== undefined) refuseDrain(session, node, blockingRun, json === true);
   const { plan, findings } = await actions.plan({ nodes: [node] });
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
   if (json) session.printNotice(text);
@@ -76,17 +75,21 @@ function assertDrained(node: string, state: RunState | undefined): void {
 }
 
 /**
- * Reports that the node is already drained.
+ * Refuses to drain a node while a run is unfinished. This includes a node that is already drained, because a caller may power the node off
+ * if the command succeeds, and the last safety checks may be days old.
  *
- * @throws CommandRefusedError if the unfinished run has not drained this node.
+ * @throws CommandRefusedError
  */
-function reportUnfinishedRun(session: CliSession, node: string, { finding, exit, state }: BlockingRun, json: boolean): void {
-  if (state === undefined || state.cancelling !== undefined || findDrainedNode(state)?.node !== node) {
-    if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
+function refuseDrain(session: CliSession, node: string, { finding, exit, state }: BlockingRun, json: boolean): never {
+  if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
+  if (state === undefined || state.cancelling !== undefined || findDrainedNode(state)?.node !== node)
     throw new CommandRefusedError(`${finding.what}, so nothing was started`, finding.seen, finding.next, exit);
-  }
-  if (json) session.printJson(buildRunStatusJson(state));
-  else session.print(`${node} is already drained. When your work is done: proxroll undrain ${node}`);
+  throw new CommandRefusedError(
+    `${node} is already drained, so nothing was checked again`,
+    'since the drain, guests may have started on it, or another node may have failed',
+    `before you power it off, make sure that no guest runs on it and that the other nodes are healthy; ${finding.next}`,
+    exit,
+  );
 }
 
 async function undrain(session: CliSession, node: string, { accept, json }: UndrainOptions): Promise<void> {

@@ -64,8 +64,33 @@ test('refuses every other start while a node is drained, and names that node', a
   assert.equal(program.world.guest(102).node, 'pve3');
 });
 
-test('says that a node is already drained', async () => {
-  await assertCommand(await createDrainedProgram(), 'drain pve2', 0, /pve2 is already drained/);
+test('does not report a repeated drain as safe, because another node may have failed since', async () => {
+  const program = await createDrainedProgram();
+  program.world.boot.cutPower(program.world.node('pve3'), 'power', false);
+  await assertCommand(program, 'drain pve2', 4, /pve2 is already drained, so nothing was checked again.*proxroll undrain pve2/);
+});
+
+test('withdraws the warning of an undrain that timed out once the node is back', async () => {
+  const program = await createDrainedProgram();
+  program.world.boot.cutPower(program.world.node('pve2'), 'power', false);
+  await assertCommand(program, 'undrain pve2', 4, /pve2 is offline, so it stays drained/);
+  program.world.nodeCameUp('pve2');
+  assert.equal((await runCommand(program, 'undrain pve2')).exit, 0);
+  assert.doesNotMatch((await runCommand(program, 'report')).text, /warning|waiting up to/i);
+});
+
+test('stops ProxLB again if it starts with the drained node during the undrain', async () => {
+  const world = { ...threeNodeWorld, nodes: { ...threeNodeWorld.nodes, pve2: { proxlb: true } } };
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: '{ deactivate_proxlb: true }' });
+  assert.equal((await runCommand(program, 'drain pve2')).exit, 0);
+  const node = program.world.node('pve2');
+  program.world.boot.cutPower(node, 'power', true);
+  node.proxlb = 'active';
+  assert.equal((await runCommand(program, 'undrain pve2')).exit, 0);
+  assert.deepEqual(
+    program.commands.map(({ command }) => command.argv.join(' ')).filter((line) => /^systemctl (stop|start) proxlb/.test(line)),
+    ['systemctl stop proxlb.service', 'systemctl stop proxlb.service', 'systemctl start proxlb.service'],
+  );
 });
 
 test('refuses to undrain a node that is not drained', async () => {

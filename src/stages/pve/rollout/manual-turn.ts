@@ -12,6 +12,7 @@ import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
 import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { executeFinalWave, findWave, probeBeforeDrain, recordWave, waitForChecksAndAlerts } from './node-turn.ts';
 import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
+import { planSuspendLoadBalancerSteps, runParallelStepGroup } from './waves.ts';
 import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 
@@ -60,6 +61,9 @@ async function undrainNode(node: string, context: RunContext): Promise<void> {
   // Until the node has been verified, the administrator may have worked on it again, so each attempt starts from the beginning.
   if (after === undefined || findUnverifiedDrainedNode(context.state()) !== undefined) {
     await waitUntilReadyToUndrain(node, drain.before, context);
+    // ProxLB starts with the node, which may have come up only after the resumed run had stopped the load balancers.
+    const planBalancersOff = () => planSuspendLoadBalancerSteps(context.getClusterState(), context.runtime.config);
+    await runParallelStepGroup('balancer-off', planBalancersOff, context, true);
     await assertHaFailbackAllowed(node, context);
     for (const step of drain.steps.filter(({ kind }) => kind === 'manual')) await executeStep(step, context);
     after = await recordWave({ wave: `after:${node}`, steps: planStepsAfterManualMaintenance(node, drain.steps, drain.before) }, context);

@@ -7,7 +7,7 @@ import { CancelRequestedError, createUserRequestedPauseError } from '../../../en
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';
+import { retractRunWarning } from '../../../engine/steps/unresponsive-hosts.ts';
 import { findUnfinishedMaintenance } from '../../../gates/undrain.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
@@ -58,26 +58,37 @@ async function waitUntilNodeIsUp(node: string, context: RunContext): Promise<voi
   const { clock } = context.runtime.ports;
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.reboot);
   const deadlineMs = clock.elapsed() + timeoutMs;
-  let warning: WarningEvent | undefined;
+  let hasWarned = false;
   for (;;) {
     const why = await findReasonNodeIsDown(node, context);
-    if (why === undefined) return retractRunWarning(warning, 'it is up', context);
+    if (why === undefined) return retractWaitWarnings(node, context);
     if (clock.elapsed() >= deadlineMs)
       throw new PauseError('undrain.not-ready', {
         what: `${node} is offline, so it stays drained`,
         seen: why,
         next: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
       });
-    if (warning === undefined) {
+    if (!hasWarned) {
+      hasWarned = true;
       const what = `waiting up to ${formatDuration(timeoutMs)} for ${node} to come up: ${why}`;
-      warning = { type: 'warned', subject: node, what, next: `switch ${node} on if it is off` };
-      await context.record(warning);
+      await context.record({ type: 'warned', subject: node, what, next: formatSwitchOnAdvice(node) });
     }
     await clock.sleep(pollMs, context.stop);
     const request = await context.readControlRequest();
     if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for ${node}`);
     if (request !== 'nothing' || context.stop.aborted) throw createUserRequestedPauseError(`the run was waiting for ${node} to come up`);
   }
+}
+
+function formatSwitchOnAdvice(node: string): string {
+  return `switch ${node} on if it is off`;
+}
+
+/** The warnings are taken from the journal, because an earlier `proxroll undrain` may have given up waiting and left its own behind. */
+async function retractWaitWarnings(node: string, context: RunContext): Promise<void> {
+  const advice = formatSwitchOnAdvice(node);
+  const texts = new Set(context.state().warnings.flatMap(({ what, next }) => (next === advice ? [what] : [])));
+  for (const what of texts) await retractRunWarning({ type: 'warned', subject: node, what, next: advice }, 'it is up', context);
 }
 
 /** Returns `undefined` if the node is running, even if it refuses the login. */
