@@ -43,6 +43,16 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
       fix: 'bring another DNS server back online',
     },
   ],
+  ['allows Ceph daemons that Ceph can spare', { kind: 'ceph', daemons: 'osd.3', safety: { safe: true } }, proceed],
+  [
+    'waits for Ceph daemons that Ceph cannot spare',
+    { kind: 'ceph', daemons: 'osd.3', safety: { safe: false, why: '12 PGs would be inactive' } },
+    {
+      kind: 'wait',
+      why: 'it is not safe to stop Ceph osd.3: 12 PGs would be inactive',
+      fix: 'check ceph -s, and wait until Ceph has recovered',
+    },
+  ],
   ['allows an idle backup server', { kind: 'backup-server', runningTasks: 0 }, proceed],
   [
     'waits for a busy backup server',

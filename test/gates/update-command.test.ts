@@ -42,8 +42,16 @@ const startFailures = [
   ['pihol || other', 127, ['/job/command: 1: pihol: not found', 'half done'], 'failed'],
   ['pihol || other', 1, ['/job/command: 1: pihol: not found'], 'failed'],
   ['update', 127, ['half done'], 'failed'],
+  ['pihol', 127, ['/job/command: 1: pihol: not found, so the old version was removed'], 'failed'],
 ] as const;
 test("concludes that nothing has run only if the shell could not start the command's first program", () => {
   for (const [command, exitCode, output, kind] of startFailures)
     assert.equal(judgeUpdateCommand({ kind: 'exited', exitCode, output }, command).kind, kind, `${command}: ${exitCode}`);
+});
+
+test('says that the program could not be started', () => {
+  assert.deepEqual(judgeUpdateCommand({ kind: 'exited', exitCode: 127, output: ['/job/command: 1: pihol: not found'] }, 'pihol'), {
+    kind: 'declined',
+    why: 'exit code 127: its program is missing or not executable',
+  });
 });

@@ -259,3 +259,50 @@ test('summarizes many differences by machine and package', () => {
     'now also patches pve3; different updates for 4 packages: nano, a, b, c; new: pve2: removes old',
   );
 });
+
+test('names a dropped machine, and a changed order only if the machines are the same', () => {
+  const changes = ['a', 'b', 'c'].map((name) => ({ name, from: '1', to: '2', origin: 'Debian' }));
+  const withNodes = (names: string, set = buildPackageSet()) =>
+    buildTestPlan({ tracks: names.split(' ').map((node) => buildTestNodePlan({ node, set })) });
+  const summarize = (before: Plan, after: Plan) => describePlanDifferences('6997dc66aed2', before, after);
+  assert.equal(summarize(withNodes('pve1 pve2'), withNodes('pve1 pve3')), 'now also patches pve3; no longer patches pve2');
+  assert.equal(
+    summarize(withNodes('pve1 pve2'), withNodes('pve1')),
+    [
+      'gone: order: pve1, pve2',
+      'new: order: pve1',
+      'gone: pve2: steps: upgrade',
+      'gone: pve2: nano from 8.4-1 to 8.4-2',
+      'gone: pve2: is upgraded without being drained',
+    ].join('; '),
+  );
+  assert.equal(
+    summarize(withNodes('pve1 pve2'), withNodes('pve2 pve1', buildPackageSet({ changes }))),
+    'different updates for 4 packages: nano, a, b, c; new: order: pve2, pve1; gone: order: pve1, pve2',
+  );
+});
+
+const withHook = (program: string, subject = 'pve2') =>
+  buildTestPlan({ hooks: [{ name: 'pool', before: [program], subjects: [subject] }] });
+const withCephRestart = (id: string) =>
+  buildTestPlan({
+    tracks: [buildTestNodePlan({ steps: [buildNodeStep('restart-ceph', { daemons: [{ type: 'osd', id, host: 'pve2' }] })] })],
+  });
+const withUpdateCommand = (sha256: string, summary: string) =>
+  withNasStep({ ...buildMachineStep('machines:update'), updateCommand: { sha256, summary } });
+
+test('counts hooks, Ceph restarts and update commands as facts of a plan', () => {
+  assert.deepEqual(describe(withHook('/bin/a'), withHook('/bin/b')), [
+    'gone: hook pool: around pve2; before: /bin/a',
+    'new: hook pool: around pve2; before: /bin/b',
+  ]);
+  assert.equal(plansDifferOnlyInPackages(withHook('/bin/a'), withHook('/bin/a', 'pve3')), false);
+  assert.deepEqual(describe(withCephRestart('1'), withCephRestart('2')), [
+    'gone: pve2: restarts the Ceph daemon osd.1',
+    'new: pve2: restarts the Ceph daemon osd.2',
+  ]);
+  assert.deepEqual(describe(withUpdateCommand('aa', 'pihole -up'), withUpdateCommand('bb', 'update')), [
+    'gone: nas: runs the update command pihole -up',
+    'new: nas: runs the update command update',
+  ]);
+});
