@@ -167,7 +167,7 @@ function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | '
   const uncounted = { interruptions: undefined };
   return {
     ...expect,
-    nodes: overrideEach(expect.nodes, harm === 'link' ? {} : { reboots: undefined }),
+    nodes: harm === 'link' ? { ...expect.nodes } : relaxNodesAfterPowerCut(expect.nodes),
     guests: {
       ...overrideEach(expect.guests, uncounted),
       ...Object.fromEntries(
@@ -175,6 +175,16 @@ function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | '
       ),
     },
   };
+}
+
+/** A power cut adds a reboot, and restarts the Ceph daemons that a scenario expects to stay on old code. */
+function relaxNodesAfterPowerCut(nodes: ScenarioExpectations['nodes'] = {}): Record<string, object> {
+  return Object.fromEntries(
+    Object.entries(nodes).map(([name, state]) => [
+      name,
+      { ...state, reboots: undefined, ...(state['outdated-ceph-daemons'] === 0 ? {} : { 'outdated-ceph-daemons': undefined }) },
+    ]),
+  );
 }
 
 function overrideEach(states: Readonly<Record<string, object>> | undefined, change: object): Record<string, object> {

@@ -2,6 +2,7 @@
  * Checks time limits: every step ends or pauses by its deadline, and no turn starts outside a maintenance window or after the
  * run's deadline.
  */
+import { configSchema } from '../../src/config/schema.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
 import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step.ts';
 import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
@@ -115,7 +116,7 @@ function isRevertedBy(step: Step, back: Step): boolean {
   return back.kind === 'return' && vmid !== undefined && back.vmids?.includes(vmid) === true;
 }
 
-function findLateStart({ journal, config }: RunHistory): string | undefined {
+function findLateStart({ journal, config: initialConfig, configEdits }: RunHistory): string | undefined {
   const began = journal.find(({ event }) => event.type === 'run.began');
   // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
   if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
@@ -123,7 +124,7 @@ function findLateStart({ journal, config }: RunHistory): string | undefined {
   // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
   let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];
-  for (const { atMs, wallMs, event } of journal) {
+  for (const [index, { atMs, wallMs, event }] of journal.entries()) {
     // A process that could not resume the run logs a second pause.
     if (event.type === 'run.paused' && Number.isNaN(pausedSinceMs)) pausedSinceMs = atMs;
     if (event.type === 'run.resumed' && !Number.isNaN(pausedSinceMs))
@@ -132,6 +133,8 @@ function findLateStart({ journal, config }: RunHistory): string | undefined {
     aheadMs = wallMs - atMs;
     if (event.type !== 'steps.planned' || !event.wave.startsWith('before:')) continue;
     const node = event.wave.slice('before:'.length);
+    const edit = configEdits.filter(({ journalLength }) => journalLength <= index).at(-1);
+    const config = edit === undefined ? initialConfig : configSchema.parse(edit.config);
     if (getConfiguredWindowStatus(config, wallMs).kind === 'closed') return `${node} was started outside the maintenance windows`;
     const lateMs = atMs - beganMs - pausedMs - setBackMs - config.deadlines.run * 60_000;
     if (lateMs > 0) return `${node} was started ${formatDuration(lateMs)} after the run's deadline`;

@@ -22,11 +22,19 @@ export interface RunHistory {
   readonly admission: { readonly isTimer: boolean; readonly approvals: readonly StoredApprovalRecord[] };
   /** The state of the world each time the run reported a node as drained. */
   readonly handovers: readonly NodeHandover[];
+  /** The configuration at the start. */
   readonly config: Config;
+  readonly configEdits: readonly ConfigEdit[];
   /** Everything that was printed or written to the state folder. */
   readonly printed: string;
   /** The journals on the disk of the agent's node, together with that node's name. */
   readonly onDisk: { readonly by: string; readonly text: string };
+}
+
+export interface ConfigEdit {
+  /** The number of journal entries before the operator saved this configuration. */
+  readonly journalLength: number;
+  readonly config: Readonly<Record<string, unknown>>;
 }
 
 export interface NodeHandover {

@@ -182,7 +182,12 @@ function checkKernelErrorsPause({ facts, journal, world, config }: RunHistory): 
   for (const [node, index] of newErrorAt) {
     if (lastBoot.get(node) !== index || !asked(node, index)) continue;
     const done = journal.find((entry) => entry.at > index && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
-    const hasPaused = journal.some(({ event }) => event.type === 'run.paused' && event.code === 'rejoin.kernel-error');
+    // An undrain lists kernel errors with the node's other differences, under the code of those.
+    const hasPaused = journal.some(
+      ({ event }) =>
+        event.type === 'run.paused' &&
+        (event.code === 'rejoin.kernel-error' || event.acceptable?.some(({ id }) => id.startsWith(`${node}/kernel-errors/`)) === true),
+    );
     if (done !== undefined && !hasPaused) return `the kernel of ${node} logged a new error, but the run did not pause`;
   }
   return undefined;

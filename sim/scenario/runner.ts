@@ -12,7 +12,7 @@ import { CallFaultInjector } from '../runtime/call-faults.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import type { OperatorAction } from '../faults/fault.ts';
 import { listBrokenInvariants } from '../invariants/index.ts';
-import type { NodeHandover, StoredApprovalRecord, RunHistory, TimedJournalEvent } from '../invariants/history.ts';
+import type { ConfigEdit, NodeHandover, StoredApprovalRecord, RunHistory, TimedJournalEvent } from '../invariants/history.ts';
 import { getStepCausingEvent } from '../invariants/journal.ts';
 import { SeededRandom } from '../runtime/random.ts';
 import type { ScenarioAction, Scenario } from './scenario.ts';
@@ -92,6 +92,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   };
   const startsMs: number[] = [];
   const handovers: NodeHandover[] = [];
+  const configEdits: ConfigEdit[] = [];
   const approvals: StoredApprovalRecord[] = [];
   const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
   const calls = new CallFaultInjector();
@@ -154,6 +155,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return;
       case 'edits-config':
         config = action.config;
+        configEdits.push({ journalLength: journal.length, config });
         return;
       case 'starts-another':
         startAnother(action.node);
@@ -324,6 +326,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     handovers,
     admission: { isTimer: scenario.trigger === 'timer', approvals },
     config: configSchema.parse(scenario.config),
+    configEdits,
     onDisk: {
       by: scenario.ownNode,
       text: [...agent.disk.files].flatMap(([path, text]) => (path.endsWith('/journal.jsonl') ? [text] : [])).join(''),

@@ -178,6 +178,7 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
     stuck: endHours > 0,
     startsMs: [startMs],
     handovers: [],
+    configEdits: [],
     admission: { isTimer: false, approvals: [] },
     onDisk: {
       by: 'pve1',
