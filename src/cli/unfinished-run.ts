@@ -7,6 +7,7 @@ import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { findDrainedNode, type DrainedNode } from '../engine/journal/drained-node.ts';
 import { CommandRefusedError } from './errors.ts';
+import type { CliSession } from './session.ts';
 
 /**
  * Returns the newest run that has neither finished nor been cancelled.
@@ -75,6 +76,14 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   const { what = 'reason unknown', next = resumeOrCancelHint } = state.paused ?? {};
   const cancelHint = mentionsCancelCommand(next) ? '' : ', or cancel it: proxroll cancel';
   return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
+}
+
+/** @throws CommandRefusedError if there is a blocking run. */
+export function refuseIfBlocked(session: CliSession, blockingRun: BlockingRun | undefined, json: boolean): void {
+  if (blockingRun === undefined) return;
+  const { finding, exit } = blockingRun;
+  if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
+  throw new CommandRefusedError(`${finding.what}, so nothing was started`, finding.seen, finding.next, exit);
 }
 
 function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'what' | 'seen' | 'next'> {

@@ -12,7 +12,7 @@ import { Exit } from '../exit-codes.ts';
 import { addAcceptOption } from '../options.ts';
 import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
-import { findBlockingRun, findNewestUnfinishedRun, type BlockingRun } from '../unfinished-run.ts';
+import { findBlockingRun, findNewestUnfinishedRun, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
 
@@ -41,8 +41,7 @@ async function drain(session: CliSession, node: string, { accept, dryRun, yes, j
   session.setRunScope(omitUndefined({ accept }));
   session.setNodeToDrain(node);
   const actions = await session.connect();
-  const blockingRun = await findBlockingRun(actions);
-  if (blockingRun !== undefined) refuseDrain(session, node, blockingRun, json === true);
+  refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
   const { plan, findings } = await actions.plan({ nodes: [node] });
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
   if (json) session.printNotice(text);
@@ -61,6 +60,8 @@ async function drain(session: CliSession, node: string, { accept, dryRun, yes, j
   // A caller may power the node off if this command succeeds, so declining must not count as success.
   if (yes !== true && session.environment.interactive && !(await session.confirm(`Drain ${node}?`)))
     throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
+  // Starting the service would resume a run that has paused while the prompt was open.
+  refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
   await actions.startService({ nodes: [] });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
@@ -80,10 +81,11 @@ function assertDrained(node: string, state: RunState | undefined): void {
  *
  * @throws CommandRefusedError
  */
-function refuseDrain(session: CliSession, node: string, { finding, exit, state }: BlockingRun, json: boolean): never {
+function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun: BlockingRun | undefined, json: boolean): void {
+  if (blockingRun?.state === undefined || blockingRun.state.cancelling !== undefined || findDrainedNode(blockingRun.state)?.node !== node)
+    return refuseIfBlocked(session, blockingRun, json);
+  const { finding, exit } = blockingRun;
   if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
-  if (state === undefined || state.cancelling !== undefined || findDrainedNode(state)?.node !== node)
-    throw new CommandRefusedError(`${finding.what}, so nothing was started`, finding.seen, finding.next, exit);
   throw new CommandRefusedError(
     `${node} is already drained, so nothing was checked again`,
     'since the drain, guests may have started on it, or another node may have failed',

@@ -19,7 +19,7 @@ import { predictWhetherRunMayStart } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
-import { findBlockingRun } from '../unfinished-run.ts';
+import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 
@@ -97,12 +97,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     );
   }
   const actions = await session.connect();
-  const blockingRun = await findBlockingRun(actions);
-  if (blockingRun !== undefined) {
-    if (json) session.printJson({ outcome: 'blocked', findings: [blockingRun.finding] });
-    const { what, seen, next } = blockingRun.finding;
-    throw new CommandRefusedError(`${what}, so nothing was started`, seen, next, blockingRun.exit);
-  }
+  refuseIfBlocked(session, await findBlockingRun(actions), json === true);
   const planned = await actions.plan({
     nodes: node,
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
@@ -129,6 +124,8 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     session.printNotice('Nothing was started.');
     return;
   }
+  // Starting the service would resume a run that has paused while the prompt was open.
+  refuseIfBlocked(session, await findBlockingRun(actions), json === true);
   await actions.startService({ nodes: node, ...omitUndefined({ plan: approved, ignoreWindows: now }) });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
