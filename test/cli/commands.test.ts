@@ -204,7 +204,14 @@ const noSavedPlan = { readSavedPlan: () => Promise.resolve(undefined) };
 test('run --plan starts without prompting when the plan is unchanged', async () => {
   const { exit, asked } = await runFakeCli(['run', '--plan', digest], { actions: { ...planning(), ...started, ...noSavedPlan } });
   assert.equal(exit, 0);
-  assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'readSavedPlan', `startService {"nodes":[],"plan":"${digest}"}`, 'followRun']);
+  assert.deepEqual(asked, [
+    'readRuns',
+    'plan {"nodes":[]}',
+    'readSavedPlan',
+    'readRuns',
+    `startService {"nodes":[],"plan":"${digest}"}`,
+    'followRun',
+  ]);
 });
 
 test('run --plan starts nothing and shows the difference when the cluster has changed', async () => {
@@ -329,6 +336,7 @@ test('run shows the plan, prompts, and starts only after a yes', async () => {
     'readRuns',
     'plan {"nodes":["pve2"]}',
     'Start this run? [y/N] ',
+    'readRuns',
     'startService {"nodes":["pve2"]}',
     'followRun',
   ]);
@@ -356,7 +364,7 @@ test('run does not prompt when there is nothing to do', async () => {
 
 test('run --yes does not prompt', async () => {
   const { asked, exit } = await runFakeCli(['run', '--yes'], { actions: { ...planning(), ...started } });
-  assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'startService {"nodes":[]}', 'followRun']);
+  assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'readRuns', 'startService {"nodes":[]}', 'followRun']);
   assert.equal(exit, 0);
 });
 
