@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
@@ -80,6 +81,25 @@ test('prints the commands for each node of a ready cluster, and changes nothing'
   assert.match(out, /dpkg --configure -a; apt-get -f install/);
   for (const { command } of sequence.flatMap((plan) => plan.steps)) assert.ok(out.includes(`\n${command}\n`), command);
 });
+
+// systemd forgets a transient unit that has succeeded, so it describes a unit that never started in the same way.
+for (const [situation, state, result, version, expectedStatus] of [
+  ['has finished', 'inactive', 'success', '9.0.0', 0],
+  ['has failed after installing proxmox-ve', 'failed', 'exit-code', '9.0.0', 1],
+  ['never started', 'inactive', 'success', '8.4.0', 1],
+] as const)
+  test(`the printed wait command exits with ${expectedStatus} if the upgrade ${situation}`, async () => {
+    const program = await createCluster();
+    writeFile(program, '/etc/apt/sources.list', sources);
+    const { command } = (await check(program)).sequence[0]?.steps.find((step) => step.command.startsWith('until ')) ?? assert.fail();
+    const programs = `
+      systemctl() { case $3 in ActiveState) echo ActiveState=${state} ;; Result) echo Result=${result} ;; esac; }
+      dpkg-query() { printf 'proxmox-ve\\t${version}\\n'; }
+      journalctl() { :; }`;
+    const { status, stdout } = spawnSync('bash', ['-c', `${programs}\n${command}`], { encoding: 'utf8', timeout: 60_000 });
+    assert.equal(status, expectedStatus);
+    assert.equal(stdout, expectedStatus === 0 ? 'The upgrade has finished.\n' : 'The upgrade failed, or has not started.\n');
+  });
 
 test('says so if all nodes run Proxmox VE 9', async () => {
   const program = await createCluster({ world: 'three-nodes' });

@@ -146,12 +146,17 @@ const startUpgrade: NodeCommand = {
   ]),
 };
 
-/** `systemctl show` is the only program used while waiting, because it keeps working while the libraries of others are being replaced. */
+/**
+ * `systemctl show` is the only program used while waiting, because it keeps working while the libraries of others are being replaced.
+ * systemd also reports success for a unit that never started, so the installed version is verified too.
+ */
 const waitForUpgrade: NodeCommand = {
-  description: `Wait until it prints Result=success; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
+  description: `Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
   command:
     `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
-    `systemctl show -p Result ${releaseUpgradeUnit} | grep =success || { journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; false; }`,
+    `systemctl show -p Result ${releaseUpgradeUnit} | grep -q =success && dpkg-query -W proxmox-ve | grep -q '\\s${newRelease.pveMajor}\\.' && ` +
+    `echo 'The upgrade has finished.' || ` +
+    `{ journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; echo 'The upgrade failed, or has not started.'; false; }`,
 };
 
 /** This repair needs neither Node.js nor Perl modules, which may be broken after an interrupted upgrade. */
