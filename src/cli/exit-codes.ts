@@ -17,7 +17,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   ok: {
     means: 'The command succeeded, or there was nothing to do.',
     fix: '',
-    more: 'You also get this code when you stop watching with Ctrl-C, or when the node that runs proxroll reboots. The run continues in both cases.',
+    more: 'You also get this code when you stop watching with Ctrl-C, or when the node that runs proxroll reboots. The run continues in both cases. `drain` and `undrain` exit with 5 after Ctrl-C, because the node is not ready yet.',
   },
   bug: {
     means: 'proxroll hit an internal error, or its process died during a run (killed, out of memory).',

@@ -115,6 +115,20 @@ async function undrain(session: CliSession, node: string, { accept, json }: Undr
   } else if (accept !== undefined)
     session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+  // A caller may go on to the next node if this command succeeds, so Ctrl-C and a cancellation must not count as success.
+  if (session.exit === Exit.ok) assertUndrained(node, (await actions.readRun(state.run)).state);
+}
+
+function assertUndrained(node: string, { phase }: RunState): void {
+  if (phase === 'finished') return;
+  if (phase === 'abandoned')
+    throw new CommandRefusedError(
+      `the maintenance of ${node} was cancelled, so the node may not have been verified`,
+      '',
+      'check the cluster: proxroll check',
+      Exit.blocked,
+    );
+  throw new CommandRefusedError(`${node} is not back in service yet`, '', 'to see its progress: proxroll status --follow', Exit.busy);
 }
 
 /**

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { findUnfinishedRun } from '../../../src/engine/journal/stored-runs.ts';
+import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const createProgram = () => SimulatedProgram.make({ world: threeNodeWorld, ownNode: 'pve1', config: '{}' });
@@ -134,4 +135,27 @@ test('accepts only a difference that the last undrain has shown', async () => {
   await assertCommand(program, 'undrain pve2 --accept pve2/unit/smartd.service', 2, /cannot accept/);
   await assertCommand(program, 'undrain pve2', 4, /proxroll undrain pve2 --accept pve2\/unit\/smartd.service/);
   await assertCommand(program, 'undrain pve2 --accept pve2/unit/smartd.service', 0, /Accepting pve2\/unit\/smartd.service/);
+});
+
+test('does not report success if Ctrl-C ends an undrain before the node is verified', async () => {
+  const program = await createDrainedProgram();
+  program.world.boot.cutPower(program.world.node('pve2'), 'power', false);
+  const onInterrupt = (listener: () => void) => {
+    listener();
+    return () => undefined;
+  };
+  const { exit, err } = await program.calls(['undrain', 'pve2'], { onInterrupt });
+  await program.ends();
+  assert.match(err, /pve2 is not back in service yet/);
+  assert.equal(exit, 5);
+});
+
+test('does not report success if an undrain is cancelled before the node is verified', async () => {
+  const program = await createDrainedProgram();
+  const node = program.world.node('pve2');
+  node.failedUnits.push('smartd.service');
+  let cancelling: Promise<unknown> | undefined;
+  program.onRunEvent = () => void (cancelling ??= sendControlRequest(program.disk.open(), 'cancel'));
+  await assertCommand(program, 'undrain pve2', 3, /the maintenance of pve2 was cancelled, so the node may not have been verified/);
+  await cancelling;
 });
