@@ -141,10 +141,10 @@ check_style() {
   return "$status"
 }
 
-# $1 selects which part of the longest randomized tests to run (see test/test-sampling.ts).
+# $1 selects which part of the longest randomized tests to run (see test/test-sampling.ts), and $2 is the timeout.
 unit_tests() {
   # The timeout reports a hanging test before it uses up the time of the whole job.
-  PROXROLL_TEST_PART=$1 timeout --kill-after=1m 60m node test/all.mjs
+  PROXROLL_TEST_PART=$1 timeout --kill-after=1m "$2" node test/all.mjs
 }
 
 # The seed comes from the git tree hash, so each change tests new random cases, and the same tree always tests the same ones.
@@ -225,8 +225,8 @@ print_failed_tests() {
 }
 
 test_everything() {
-  local seeds=30 part=$(($(tree_seed) % 3 + 1))/3 sweep=(1 4) proofs=prove
-  if [[ $1 == all ]]; then seeds=400 part=1/1 sweep=(5 1) proofs=prove-all; fi
+  local seeds=30 part=$(($(tree_seed) % 3 + 1))/3 sweep=(1 4) proofs=prove tests_timeout=60m
+  if [[ $1 == all ]]; then seeds=400 part=1/1 sweep=(5 1) proofs=prove-all tests_timeout=120m; fi
   rm -f "$logs"/*.{log,result}
   start_phase lint check_style
   phase package check_package
@@ -246,7 +246,7 @@ test_everything() {
   phase types check_types
   start_phase seeds test_seeds "$seeds"
   start_phase sweep test_sweep_sample "${sweep[@]}"
-  phase tests unit_tests "$part"
+  phase tests unit_tests "$part" "$tests_timeout"
   wait_for_phase lint
   wait_for_phase seeds
   wait_for_phase sweep
