@@ -94,7 +94,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) {
     await releaseLeftoverClusterLock(runtime, ended);
-    return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
+    return { kind: ended.phase === 'paused' || ended.phase === 'abandoned' ? ended.phase : 'finished', state: ended };
   }
   const admitted = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);

@@ -107,7 +107,7 @@ for (const ending of ['finished', 'abandoned'] as const)
         await assert.rejects(start({ ...runtime.ports, shell: dyingShell }), /the process died/);
         assert.deepEqual(listLockFiles(), ['priv/lock/proxroll', 'priv/proxroll-holder.json']);
         assert.notEqual(await store.read('unfinished'), undefined, 'the boot unit would not start proxroll');
-        await start(runtime.ports);
+        assert.equal((await start(runtime.ports)).kind, ending);
         assert.deepEqual(listLockFiles(), []);
         assert.equal(await store.read('unfinished'), undefined);
         assert.equal(events.filter((type) => type === 'run.began').length, 1);
