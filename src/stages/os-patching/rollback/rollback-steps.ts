@@ -100,14 +100,17 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
       await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
       if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
     },
-    satisfied: async (_step, { hostShell, guest, job }) => {
+    satisfied: async (step, { hostShell, guest, job }, context) => {
       if (await isGuestStopped(hostShell, guest)) return { yes: true };
       // The shutdown is retried if the request never reached the guest, for example because a backup had locked the guest.
       if (job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log))
         return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+      if (job.kind !== 'failed') return { yes: false, seen: 'the guest is still running', again: true };
+      // The guest may still stop, and must then be started even if the rollback is refused. The request is dated again, because it would
+      // look too old to matter if the clock has jumped forward in the meantime.
+      await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
       // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
-      if (job.kind === 'failed') return { yes: true, detail: `the shutdown failed: ${job.cause}` };
-      return { yes: false, seen: 'the guest is still running', again: true };
+      return { yes: true, detail: `the shutdown failed: ${job.cause}` };
     },
     onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not shut down`, 'check its console'),
   },
