@@ -3,10 +3,10 @@ import { getFaultEffect } from '../world/events.ts';
 import type { RunHistory } from './history.ts';
 
 /** Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt. */
-export function checkNoMoveToOlderRelease({ facts, world }: RunHistory): string | undefined {
+export function checkNoMoveToOlderRelease({ facts, journal, world }: RunHistory): string | undefined {
   const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
   const manualTargets = new Map<number, string>();
-  for (const { event } of facts) {
+  for (const [index, { event }] of facts.entries()) {
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
@@ -14,7 +14,24 @@ export function checkNoMoveToOlderRelease({ facts, world }: RunHistory): string 
     if (event.type !== 'migration.started') continue;
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
     const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
-    if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
+    if (
+      to < from &&
+      !isPausedWithNodeInMaintenance(
+        journal.filter(({ at }) => at <= index),
+        event.to,
+      )
+    )
+      return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }
   return undefined;
+}
+
+/**
+ * The HA manager counts a fenced node as online for a moment when it returns, even if it is still meant to be in maintenance (`update` in
+ * PVE::HA::NodeStatus). A paused run cannot keep the manager from moving guests back in that moment.
+ */
+function isPausedWithNodeInMaintenance(journal: RunHistory['journal'], node: string): boolean {
+  const events = journal.map(({ event }) => event);
+  const lastChange = events.filter((event) => 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node).at(-1);
+  return events.at(-1)?.type === 'run.paused' && lastChange?.type === 'loan.taken';
 }
