@@ -14,17 +14,22 @@ import type { RunHistory } from './history.ts';
 /** A step checks its deadline only between polls, and each query of the last poll can run into its own timeout. */
 const slackMs = 15 * 60_000;
 
+/** The longest time that a run waits for storage to recover. */
+const maxResyncMs = 6 * 3_600_000;
+
 export function checkDeadlinesMet(history: RunHistory): string | undefined {
   return findOverlongStep(history) ?? findLateStart(history);
 }
 
-/** Returns the extra time that a step may wait for the guests' startup delays and for the recovery of Ceph, DRBD and GlusterFS. */
-function getStartupDelaysMs({ guests, spec, ceph, beganMs }: RunHistory['world'], rejoins: number): number {
+/** Returns the extra time that a step may wait for the guests' startup delays and for the recovery of storage. */
+function getStartupDelaysMs({ guests, spec, ceph, beganMs, log }: RunHistory['world'], rejoins: number): number {
   const delays = guests.all.map((guest) => Number(/(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1] ?? 0));
   // Ceph's recovery starts again with each host that returns.
   const healingMs = (spec.ceph?.healingMs ?? defaultCephRecoveryMs) * (1 + rejoins);
   const resyncs = Object.values(spec.nodes).filter(({ redundantStorage }) => redundantStorage?.includes('multipath') !== true);
-  const resyncMs = Math.min(6 * 3_600_000, Math.max(0, ...resyncs.map((node) => node.resyncMs ?? 0)));
+  // The simulator has no resilver of its own, so scenarios replace the output of `zpool status` instead.
+  const mayResilver = log.entries.some(({ event }) => event.type === 'fault' && /^zpool status .*lies/.test(event.text));
+  const resyncMs = mayResilver ? maxResyncMs : Math.min(maxResyncMs, Math.max(0, ...resyncs.map((node) => node.resyncMs ?? 0)));
   return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + resyncMs + ceph.rebalancesUntilMs - beganMs);
 }
 
