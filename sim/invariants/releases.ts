@@ -27,11 +27,12 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: RunHistory)
 }
 
 /**
- * The HA manager counts a fenced node as online for a moment when it returns, even if it is still meant to be in maintenance (`update` in
- * PVE::HA::NodeStatus). A paused run cannot keep the manager from moving guests back in that moment.
+ * The HA manager may count a node in maintenance as online for a moment after the node has booted (`update` in PVE::HA::NodeStatus).
+ * A paused run cannot keep the manager from moving guests back in that moment.
  */
 function isPausedWithNodeInMaintenance(journal: RunHistory['journal'], node: string): boolean {
   const events = journal.map(({ event }) => event);
   const lastChange = events.filter((event) => 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node).at(-1);
-  return events.at(-1)?.type === 'run.paused' && lastChange?.type === 'loan.taken';
+  const lastPauseOrResume = events.filter(({ type }) => type === 'run.paused' || type === 'run.resumed').at(-1);
+  return lastPauseOrResume?.type === 'run.paused' && lastChange?.type === 'loan.taken';
 }
