@@ -59,6 +59,7 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
     (code !== undefined && /^(maintenance\.deadline|rejoin\.deadline|check\.blocked|drain\.refused)$/.test(code));
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
+  if (code === 'undrain.not-ready') rebootAfterClockWasSetBack(world, ending);
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -85,6 +86,13 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
       world.ha.scheduleRound();
     }
   }
+}
+
+/** A clock that was set back makes the last boot look older than the upgrade, so proxroll asks for another reboot. */
+function rebootAfterClockWasSetBack(world: World, ending: ScenarioEnding): void {
+  const node = world.nodes.find(({ name }) => 'what' in ending && ending.what?.startsWith(`${name} has not rebooted`) === true);
+  const wasSetBack = world.log.entries.some(({ event }) => event.type === 'fault' && event.text.startsWith('clock jumps by -'));
+  if (node?.alive === true && wasSetBack) world.boot.cutPower(node, 'power', true);
 }
 
 /** Boots the affected node into its newest kernel from the boot menu, unless that kernel hangs. */
