@@ -94,7 +94,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) {
     await releaseLeftoverClusterLock(runtime, ended);
-    return { kind: ended.phase === 'paused' || ended.phase === 'abandoned' ? ended.phase : 'finished', state: ended };
+    return describeEndedRun(ended);
   }
   const admitted = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);
@@ -102,6 +102,17 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);
   return beginRun(withManualNode(admitted, trigger.drain), trigger.drain === undefined ? options : { ...options, only: [trigger.drain] });
+}
+
+/** Returns the outcome of a run whose process died after it had recorded how the run ended. */
+function describeEndedRun(state: RunState): RunOutcome {
+  const { phase, refused, run } = state;
+  if (refused === undefined) return { kind: phase === 'paused' || phase === 'abandoned' ? phase : 'finished', state };
+  const next = 'for the next steps, run: proxroll status';
+  return {
+    kind: 'blocked',
+    findings: [{ check: 'lock', severity: 'blocker', subject: 'cluster', what: `run ${run} was refused`, seen: refused, next }],
+  };
 }
 
 function withManualNode(runtime: Runtime, node: string | undefined): Runtime {
