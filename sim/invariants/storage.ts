@@ -5,6 +5,8 @@ import { nodeRebootCauses } from '../guests/stop-causes.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
+/** The manual promises to wait this long for a slow server. After that, the run warns and starts the consumers again. */
+const maxShutdownWaitMs = 10 * 60_000;
 
 export function checkStorageStaysAvailable({ facts, journal, world, config }: RunHistory): string | undefined {
   const runningSinceMs = new Map(
@@ -19,12 +21,15 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
     );
   // A node that boots while the server is already shutting down starts its guests by itself.
   const bootedAtMs = new Map<string, number>();
+  const findShutdownRequest = (server: number, atMs: number) =>
+    journal.filter((entry) => entry.atMs <= atMs && entry.event.type === 'guest.leaving' && entry.event.vmid === server).at(-1);
   const hasBootedSinceShutdownRequest = (node: string, server: number, atMs: number) => {
-    const request = journal
-      .filter((entry) => entry.atMs <= atMs && entry.event.type === 'guest.leaving' && entry.event.vmid === server)
-      .at(-1);
+    const request = findShutdownRequest(server, atMs);
     return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;
   };
+  const wasRestartedAfterTimeout = (consumer: number, server: number, atMs: number) =>
+    (runningSinceMs.get(consumer) ?? -Infinity) >= (findShutdownRequest(server, atMs)?.atMs ?? Infinity) + maxShutdownWaitMs &&
+    journal.some(({ event }) => event.type === 'loan.taken' && 'askedAtMs' in event.loan && event.loan.vmid === server);
   const runningOn = new Map<number, string>();
   for (const { event, atMs } of facts) {
     if (event.type === 'node.up') bootedAtMs.set(event.node, atMs);
@@ -40,7 +45,11 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
     const stalled = findStalled(
       served.map(({ id }) => id),
       atMs,
-    ).filter(({ vmid }) => event.type !== 'guest.stopped' || !hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs));
+    ).filter(
+      ({ vmid }) =>
+        event.type !== 'guest.stopped' ||
+        !(hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs) || wasRestartedAfterTimeout(vmid, event.vmid, atMs)),
+    );
     if (stalled.length > 0)
       return `${stalled.map(({ title }) => title).join(', ')} lost access to storage when ${event.type === 'guest.stopped' ? event.title : event.node} went down`;
   }

@@ -2,7 +2,8 @@
  * Waits for the slow shutdown of a guest that serves storage to other guests. Such a guest may stop minutes after its shutdown command has
  * timed out, and the guests that use its storage must not be started in the meantime.
  */
-import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listRequiredStorages, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
@@ -14,6 +15,11 @@ export function findStorageServerGuest(vmid: number, context: RunContext): Guest
   const cluster = context.getClusterState();
   const guest = valueOrDefault(cluster.guests, []).find((candidate) => candidate.vmid === vmid);
   return guest !== undefined && listStoragesServedByMachine(guestToMachineIdentity(guest), cluster).length > 0 ? guest : undefined;
+}
+
+export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, cluster: ClusterState): boolean {
+  const served = listStoragesServedByMachine(guestToMachineIdentity(server), cluster);
+  return listRequiredStorages(consumer).some((storage) => served.includes(storage));
 }
 
 /**

@@ -40,6 +40,7 @@ import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode
 import { needsUnavailableSharedStorage, isGuestNextInStartOrder } from '../migration/remaining-guests.ts';
 import { isHeldInHaMaintenance, keepGuestOnNewerRelease } from '../migration/release-boundary.ts';
 import { listCapacityObstaclesToGuestReturn } from '../migration/reserved-capacity.ts';
+import { usesStorageOfGuest } from '../migration/storage-server-shutdown.ts';
 
 /**
  * How long to wait when a guest cannot move back to its home node. A node that has just rebooted may briefly be unreachable or still in
@@ -102,8 +103,8 @@ export async function dispatchReturnMoves(
   const freeSlots = countFreeMigrationSlots(step.node, activeMoves, cluster, limits);
   const waitsForStorage = ({ guest, loan: change }: AwayGuest) =>
     (needsOnlyStart(change) || change.kind === 'ha-stopped') &&
-    needsUnavailableSharedStorage(guest, cluster) &&
-    !hasGuestWaitedTooLong(guest.vmid, storageTimeoutMs, mover);
+    (away.some((server) => server.isShuttingDown === true && usesStorageOfGuest(guest, server.guest, cluster)) ||
+      (needsUnavailableSharedStorage(guest, cluster) && !hasGuestWaitedTooLong(guest.vmid, storageTimeoutMs, mover)));
   const ready = candidates.filter(
     (awayGuest) => awayGuest.isShuttingDown !== true && isGuestUnlockedAndRetryDue(awayGuest.guest, mover) && !waitsForStorage(awayGuest),
   );
