@@ -14,6 +14,11 @@ const pollIntervalMs = 200;
 /** GRUB writes to the disk before it boots anything. This delay gives a loader that writes later a chance to do so. */
 const powerOffDelayMs = 1500;
 
+interface BootMessage {
+  readonly said: string;
+  readonly complaint?: string;
+}
+
 /**
  * Starts the machine, waits until it prints `LAB: …`, and cuts its power.
  *
@@ -21,18 +26,16 @@ const powerOffDelayMs = 1500;
  * @returns The message, and the first error that the machine printed.
  * @throws Error if the machine prints no such message.
  */
-export async function powerCycleEmulator(
-  folder: string,
-  disk: string,
-  variables: string,
-  tools: EmulatorTools,
-): Promise<{ readonly said: string; readonly complaint?: string }> {
-  return runEmulatorUntil(folder, [disk], variables, tools, bootTimeoutMs, (text) => {
-    const [, output] = /^(?:.*[^"])?LAB: ([^\r\n\x1b"]+)/m.exec(text.replace(/echo LAB: .*/g, '')) ?? [];
-    if (output === undefined) return undefined;
-    const [, complaint] = /error: ([^\r\n\x1b]+)/.exec(text) ?? [];
-    return { said: output.trim(), ...(complaint === undefined ? {} : { complaint }) };
-  });
+export async function powerCycleEmulator(folder: string, disk: string, variables: string, tools: EmulatorTools): Promise<BootMessage> {
+  return runEmulatorUntil(folder, [disk], variables, tools, bootTimeoutMs, parseBootMessage);
+}
+
+/** Returns `undefined` until the whole `LAB: …` line is there, because the serial port delivers it character by character. */
+export function parseBootMessage(text: string): BootMessage | undefined {
+  const [, output] = /^(?:.*[^"])?LAB: ([^\r\n\x1b"]+)[\r\n\x1b"]/m.exec(text.replace(/echo LAB: .*/g, '')) ?? [];
+  if (output === undefined) return undefined;
+  const [, complaint] = /error: ([^\r\n\x1b]+)/.exec(text) ?? [];
+  return { said: output.trim(), ...(complaint === undefined ? {} : { complaint }) };
 }
 
 /**
