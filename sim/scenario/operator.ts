@@ -59,7 +59,7 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
     (code !== undefined && /^(maintenance\.deadline|rejoin\.deadline|check\.blocked|drain\.refused)$/.test(code));
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
-  if (code === 'undrain.not-ready') rebootAfterClockWasSetBack(world, ending);
+  if (code === 'undrain.not-ready') rebootIntoNewRelease(world, ending);
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -88,11 +88,18 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   }
 }
 
-/** A clock that was set back makes the last boot look older than the upgrade, so proxroll asks for another reboot. */
-function rebootAfterClockWasSetBack(world: World, ending: ScenarioEnding): void {
+/**
+ * Reboots an upgraded node again if a fault explains why proxroll asks for it: the node has booted its old kernel, or the clock was set
+ * back, which makes the last boot look older than the upgrade.
+ */
+function rebootIntoNewRelease(world: World, ending: ScenarioEnding): void {
   const node = world.nodes.find(({ name }) => 'what' in ending && ending.what?.startsWith(`${name} has not rebooted`) === true);
-  const wasSetBack = world.log.entries.some(({ event }) => event.type === 'fault' && event.text.startsWith('clock jumps by -'));
-  if (node?.alive === true && wasSetBack) world.boot.cutPower(node, 'power', true);
+  const isExplained = world.log.entries.some(
+    ({ event }) => event.type === 'fault' && /^clock jumps by -|will boot its old kernel$/.test(event.text),
+  );
+  if (node?.alive !== true || !isExplained) return;
+  node.nextBoot = { ...node.nextBoot, oldKernel: false };
+  world.boot.cutPower(node, 'power', true);
 }
 
 /** Boots the affected node into its newest kernel from the boot menu, unless that kernel hangs. */

@@ -41,7 +41,7 @@ export function findUnfinishedMaintenance(node: string, facts: MaintainedNodeFac
   const [from, to] = [extractPveVersion(versionBefore), extractPveVersion(version.value)];
   if (getMajorVersion(from) === getMajorVersion(to) || (hasRebooted && rebootReasons.length === 0)) return undefined;
   return refuse(
-    `${node} has not rebooted since its upgrade to a new release`,
+    `${node} has not rebooted into its new release`,
     [`Proxmox VE was upgraded from ${from} to ${to}`, ...rebootReasons].join('; '),
     `reboot ${node}`,
   );

@@ -14,7 +14,7 @@ const unchanged: MaintainedNodeFacts = {
 };
 const version = knownValue('pve-manager/9.1.2');
 const notRebooted = {
-  what: 'pve2 has not rebooted since its upgrade to a new release, so it stays drained',
+  what: 'pve2 has not rebooted into its new release, so it stays drained',
   next: 'reboot pve2; then: proxroll undrain pve2',
 };
 

@@ -126,7 +126,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'undrain.not-ready': {
     means:
-      '`proxroll undrain` found that the node is offline, that dpkg has unfinished packages, that the node has not rebooted since its upgrade to a new release, or that the HA manager would move guests back to it from a newer release. The node is still drained.',
+      '`proxroll undrain` found that the node is offline, that dpkg has unfinished packages, that the node has not rebooted into its new release, or that the HA manager would move guests back to it from a newer release. The node is still drained.',
     fix: 'Start the node, repair dpkg, reboot, or suspend HA for the guests, as the pause message says. Then repeat `proxroll undrain NODE`.',
   },
   'rejoin.deadline': {
