@@ -280,3 +280,31 @@ test('says that an approval is needed only if the timer is on and waits for one'
   assert.deepEqual(await ask('timer: approved-plans', undefined), { isApprovalNeeded: false });
   assert.deepEqual(await ask('{}', sunday), { isApprovalNeeded: false });
 });
+
+// The page offers Resume as soon as the journal records the pause, but the service then still undoes changes and sends notifications.
+for (const [busyQueries, expected, finalPhase] of [
+  [3, /^{"said":"The run continues"}$/, 'finished'],
+  [1000, /"refused":"proxroll.service is busy, so the run was not resumed"/, 'paused'],
+] as const)
+  test(`resume leaves the run ${finalPhase} if the pausing service is active for ${busyQueries} more queries`, async () => {
+    let remaining = 0;
+    const active = { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\nExecMainStatus=0\n', stderr: '' }] } as const;
+    const service = await SimulatedProgram.make({
+      world: presetWorlds['three-nodes'] ?? { nodes: {} },
+      ownNode: 'pve1',
+      config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n',
+      hooks: [
+        {
+          before: ({ commands }) =>
+            commands[0]?.argv.join(' ').startsWith('systemctl show proxroll.service') === true && remaining-- > 0 ? active : undefined,
+        },
+      ],
+    });
+    assert.equal(await service.runs(), 4);
+    const { run, paused } = await runOf(service);
+    remaining = busyQueries;
+    assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 })), expected);
+    remaining = 0;
+    await service.ends();
+    assert.equal((await runOf(service)).phase, finalPhase);
+  });
