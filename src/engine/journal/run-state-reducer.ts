@@ -3,6 +3,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   getBootedKernel,
   getGuestNotMovedReason,
+  parallelStepGroupIds,
   wasNodeSkippedAfterFailedDrain,
   type JournalEntry,
   type StepCrashRecoveryData,
@@ -10,7 +11,7 @@ import {
 } from '../../model/run/event.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
-import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, StepStateBase } from './run-state.ts';
+import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, PlannedStepGroup, StepStateBase } from './run-state.ts';
 import { countResumedPauses } from '../../model/run/hook.ts';
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
@@ -114,6 +115,7 @@ function reduceEvent(
       // Once undo steps are planned for a machine, its other unfinished steps are dropped.
       const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(steps, wave.wave.slice('undo:'.length)) : [];
       for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
+      for (const id of listReplacedStepIds(state, event)) steps.delete(id);
       for (const stepState of planned) steps.set(stepState.step.id, stepState);
       return { waves: [...state.waves.filter((other) => other.wave !== wave.wave), wave] };
     }
@@ -221,6 +223,13 @@ function reduceEvent(
     default:
       throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);
   }
+}
+
+/** Lists the unfinished steps of a parallel group that its new plan no longer contains. */
+function listReplacedStepIds({ waves, steps }: RunState, planned: PlannedStepGroup): readonly StepId[] {
+  if (!parallelStepGroupIds.some((id) => id === planned.wave)) return [];
+  const previous = waves.find(({ wave }) => wave === planned.wave)?.steps ?? [];
+  return previous.map(({ id }) => id).filter((id) => steps.get(id)?.status !== 'done' && !planned.steps.some((step) => step.id === id));
 }
 
 /** Removes a machine's unfinished steps and returns them. */

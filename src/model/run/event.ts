@@ -250,7 +250,11 @@ export type StepGroupId =
  * Identifies a group of steps that belongs to the whole run and not to one machine. `refresh-machines` updates the package lists of
  * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends.
  */
-export type RunWideStepGroupId = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'restart-ceph' | 'put-back';
+export type RunWideStepGroupId = ParallelStepGroupId | 'refresh-machines' | 'restart-ceph' | 'put-back';
+
+/** The groups whose steps run on several nodes at once. A new plan for such a group replaces its unfinished steps. */
+export const parallelStepGroupIds = ['refresh', 'balancer-off', 'fetch', 'balancer-on'] as const;
+export type ParallelStepGroupId = (typeof parallelStepGroupIds)[number];
 
 /**
  * An operation on a guest. `disk-migration` is a live migration that also copies local disks or switches to their replica. `halt` shuts a

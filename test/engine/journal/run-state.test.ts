@@ -40,3 +40,17 @@ test('drops an interrupted Ceph restart that the run has skipped', () => {
   const state = replayJournalEntries([first, ...events.map((event) => ({ ...first, event }))]);
   assert.equal(state?.steps.size, 0);
 });
+
+test('drops an interrupted parallel step that the new plan of its group no longer contains', () => {
+  const first = journals[0]?.[0];
+  assert.ok(first !== undefined);
+  const steps = ['pve1', 'pve2'].map((node) => ({ id: `pve/${node}/balancer-off`, kind: 'balancer-off', node, why: '' }) as const);
+  const events: readonly (typeof first.event)[] = [
+    { type: 'steps.planned', wave: 'balancer-off', steps },
+    { type: 'step.started', step: 'pve/pve1/balancer-off', why: '', remembered: {} },
+    { type: 'step.done', step: 'pve/pve2/balancer-off', how: 'found-done', tookMs: 0 },
+    { type: 'steps.planned', wave: 'balancer-off', steps: [] },
+  ];
+  const state = replayJournalEntries([first, ...events.map((event) => ({ ...first, event }))]);
+  assert.deepEqual([...(state?.steps.keys() ?? [])], ['pve/pve2/balancer-off']);
+});

@@ -2,7 +2,7 @@
  * Plans and runs the groups of steps ("waves") that run on several nodes in parallel, before the first node is patched and after the last.
  */
 import type { Config } from '../../../config/schema.ts';
-import type { RunWideStepGroupId } from '../../../model/run/event.ts';
+import type { ParallelStepGroupId } from '../../../model/run/event.ts';
 import { isHaRebalanceEnabled } from '../clients/ha-scheduler.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
@@ -20,17 +20,19 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
  * @param replan Whether to plan the steps again even if the journal contains them.
  */
 export async function runParallelStepGroup(
-  name: RunWideStepGroupId,
+  name: ParallelStepGroupId,
   plan: () => readonly Step[],
   context: RunContext,
   replan = false,
 ): Promise<void> {
-  let steps = replan ? undefined : context.state().waves.find((planned) => planned.wave === name)?.steps;
-  if (steps === undefined) {
-    steps = plan();
-    if (steps.length === 0) return;
-    await context.record({ type: 'steps.planned', wave: name, steps });
-  }
+  const { waves, steps: states } = context.state();
+  // The unfinished steps of a node are dropped when its turn ends, but they stay listed in their group.
+  const previous = waves.find(({ wave }) => wave === name)?.steps.filter(({ id }) => states.has(id));
+  if (previous !== undefined && !replan) return executeStepsConcurrently(previous, context);
+  const steps = plan();
+  // Even an empty plan is journaled if it replaces unfinished steps, which would otherwise seem to be running forever.
+  const hasUnfinishedSteps = previous?.some(({ id }) => states.get(id)?.status !== 'done') === true;
+  if (steps.length > 0 || hasUnfinishedSteps) await context.record({ type: 'steps.planned', wave: name, steps });
   await executeStepsConcurrently(steps, context);
 }
 
