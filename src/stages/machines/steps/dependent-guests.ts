@@ -8,11 +8,11 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { guestToMachineIdentity } from '../../../gates/dependencies.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { StorageDependentGuest, MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
@@ -46,16 +46,17 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
 /** The maximum time to wait for a guest that shuts down slowly. The wait is limited because the other guests are already down. */
 const maxShutdownWaitMs = 10 * 60_000;
 
+/** Returns the time since the guest was last asked to shut down. The step itself may be much older, if the run has paused during it. */
+function getShutdownElapsedMs(change: TemporaryChange, context: RunContext): number {
+  return context.runtime.ports.clock.now() - (context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0);
+}
+
 /**
  * Records that the guest may still shut down. The request is dated at most `maxShutdownWaitMs` back, because a longer gap means that the
  * wall clock jumped forward. The guest's uptime would then suggest that it has restarted since the request.
  */
-async function recordPendingShutdown(
-  change: Extract<TemporaryChange, { kind: 'guest-stopped' }>,
-  step: MachineStep,
-  context: RunContext,
-): Promise<void> {
-  const askedAtMs = context.runtime.ports.clock.now() - Math.min(getStepElapsedMs(step, context), maxShutdownWaitMs);
+async function recordPendingShutdown(change: Extract<TemporaryChange, { kind: 'guest-stopped' }>, context: RunContext): Promise<void> {
+  const askedAtMs = context.runtime.ports.clock.now() - Math.min(getShutdownElapsedMs(change, context), maxShutdownWaitMs);
   await context.record({ type: 'loan.taken', loan: { ...change, askedAtMs } });
 }
 
@@ -75,8 +76,8 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
         if (isDown) continue;
         const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
-        if (!listStoppedGuests(step, context).some((other) => other.vmid === vmid))
-          await context.record({ type: 'loan.taken', loan: change });
+        // The change is recorded for every request, because its time is the start of the wait for the guest.
+        await context.record({ type: 'loan.taken', loan: change });
         await requestGuestShutdown(getHostShell(context, node), guestOperationUnitName(vmid, run, 0), { kind, vmid });
       }
     },
@@ -89,18 +90,19 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         const job = await readSystemdJobState(hostShell, unit);
         if (job.kind === 'working') return { yes: false, seen: `${title} is shutting down` };
         const neverAsked = job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log);
+        const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
+        const isWaitOver = change === undefined || getShutdownElapsedMs(change, context) >= maxShutdownWaitMs;
         // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
-        if (job.kind === 'failed' && !isDown && !neverAsked && getStepElapsedMs(step, context) < maxShutdownWaitMs) {
+        if (job.kind === 'failed' && !isDown && !neverAsked && !isWaitOver) {
           isLate = true;
           continue;
         }
         if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
         hasEnded ||= job.kind === 'succeeded';
         if (job.kind !== 'failed' || isDown) continue;
-        const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
         if (neverAsked && change !== undefined)
           await context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
-        else if (change !== undefined) await recordPendingShutdown(change, step, context);
+        else if (change !== undefined) await recordPendingShutdown(change, context);
         throw new PauseError('check.blocked', {
           what: `${title} did not shut down, so ${step.node} was not patched`,
           seen: job.cause,
