@@ -83,10 +83,13 @@ test('prints the commands for each node of a ready cluster, and changes nothing'
 });
 
 // systemd forgets a transient unit that has succeeded, so it describes a unit that never started in the same way.
-for (const [situation, state, result, version, expectedStatus] of [
-  ['has finished', 'inactive', 'success', '9.0.0', 0],
-  ['has failed after installing proxmox-ve', 'failed', 'exit-code', '9.0.0', 1],
-  ['never started', 'inactive', 'success', '8.4.0', 1],
+for (const [situation, state, result, version, simulation, expectedStatus] of [
+  ['has finished', 'inactive', 'success', '9.0.0', 'echo 0 upgraded', 0],
+  ['has failed after installing proxmox-ve', 'failed', 'exit-code', '9.0.0', 'echo 0 upgraded', 1],
+  ['never started', 'inactive', 'success', '8.4.0', 'echo 0 upgraded', 1],
+  ['was not started again after an interruption', 'inactive', 'success', '9.0.0', 'echo Inst zsh', 1],
+  ['left a package unconfigured', 'inactive', 'success', '9.0.0', 'echo Conf zsh', 1],
+  ['left broken dependencies', 'inactive', 'success', '9.0.0', 'return 100', 1],
 ] as const)
   test(`the printed wait command exits with ${expectedStatus} if the upgrade ${situation}`, async () => {
     const program = await createCluster();
@@ -95,6 +98,7 @@ for (const [situation, state, result, version, expectedStatus] of [
     const programs = `
       systemctl() { case $3 in ActiveState) echo ActiveState=${state} ;; Result) echo Result=${result} ;; esac; }
       dpkg-query() { printf 'proxmox-ve\\t${version}\\n'; }
+      apt-get() { ${simulation}; }
       journalctl() { :; }`;
     const { status, stdout } = spawnSync('bash', ['-c', `${programs}\n${command}`], { encoding: 'utf8', timeout: 60_000 });
     assert.equal(status, expectedStatus);

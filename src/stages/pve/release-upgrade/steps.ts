@@ -148,13 +148,15 @@ const startUpgrade: NodeCommand = {
 
 /**
  * `systemctl show` is the only program used while waiting, because it keeps working while the libraries of others are being replaced.
- * systemd also reports success for a unit that never started, so the installed version is verified too.
+ * systemd also reports success for a unit that never started, so the command also verifies the installed version, and that apt has
+ * nothing left to do.
  */
 const waitForUpgrade: NodeCommand = {
   description: `Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
   command:
     `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
     `systemctl show -p Result ${releaseUpgradeUnit} | grep -q =success && dpkg-query -W proxmox-ve | grep -q '\\s${newRelease.pveMajor}\\.' && ` +
+    `pending=$(LC_ALL=C apt-get -s dist-upgrade) && ! echo "$pending" | grep -qE '^(Inst|Conf) ' && ` +
     `echo 'The upgrade has finished.' || ` +
     `{ journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; echo 'The upgrade failed, or has not started.'; false; }`,
 };
