@@ -31,6 +31,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   blocked: {
     means: 'A failed check prevents the run. Nothing was changed.',
     fix: '`proxroll check` lists every reason with its fix.',
+    more: '`drain` and `undrain` also exit with this code if their run was cancelled. Guests may have been moved by then.',
   },
   paused: {
     means: 'A run is paused, waiting for you or for its next maintenance window. No other run starts until it ends.',
@@ -40,6 +41,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   busy: {
     means: 'Another run is in progress, on this node or another one. Nothing was changed.',
     fix: 'Wait for the other run to end. To watch it, run `proxroll status --follow` on the node named in the message.',
+    more: '`drain` and `undrain` also exit with this code if you stop watching with Ctrl-C. Their run goes on changing the cluster.',
   },
   incomplete: {
     means:
