@@ -23,6 +23,34 @@ export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunS
   return findLastUnfinished(runs);
 }
 
+const pauseCompletionTimeoutMs = 20_000;
+
+/**
+ * Reads the run that a user wants to resume. The journal records a pause before the service has undone its temporary changes and exited,
+ * and the run cannot be resumed until then, so this waits for that moment.
+ *
+ * @param readState Returns the run's state. It may throw if the run is not the expected one.
+ * @throws CommandRefusedError if the service is still active after the timeout.
+ */
+export async function readRunToResume<State extends RunState | undefined>(
+  session: CliSession,
+  actions: CliActions,
+  readState: () => Promise<State>,
+): Promise<{ readonly isServiceActive: boolean; readonly state: State }> {
+  const { clock } = session.environment;
+  const deadlineMs = clock.elapsed() + pauseCompletionTimeoutMs;
+  for (;;) {
+    // The service's state is read before the journal. In the other order, a run that ends between the two reads would look interrupted,
+    // and a new run would be started.
+    const isServiceActive = await actions.isServiceActive();
+    const state = await readState();
+    if (!isServiceActive || state?.phase !== 'paused') return { isServiceActive, state };
+    if (clock.elapsed() >= deadlineMs)
+      throw new CommandRefusedError('proxroll.service is busy, so the run was not resumed', '', 'try again in a moment', Exit.busy);
+    await clock.sleep(500);
+  }
+}
+
 /**
  * Returns the unfinished run if there is one, and otherwise the newest run. An unfinished run is not always the newest by timestamp,
  * because the clock may have been set back.

@@ -17,7 +17,7 @@ import { CommandRefusedError } from '../errors.ts';
 import { runRehearseCommand } from '../commands/rehearse.ts';
 import { listProblemsIgnoredAfterResume } from '../commands/resume.ts';
 import type { CliSession } from '../session.ts';
-import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { findBlockingRun, findNewestUnfinishedRun, readRunToResume } from '../unfinished-run.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -141,7 +141,7 @@ async function resume(
   { run, pausedAtMs, ignoreWindows }: Extract<WebUiAction, { wish: 'resume' }>,
 ): Promise<WebUiActionResult> {
   const actions = await session.connect();
-  const { isServiceActive, state } = await waitUntilPauseIsComplete(session, actions, run);
+  const { isServiceActive, state } = await readRunToResume(session, actions, () => getUnfinishedRunById(session, run));
   if (isServiceActive) return { said: 'The run is already in progress' };
   if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
     throw new CommandRefusedError(
@@ -151,31 +151,6 @@ async function resume(
     );
   await actions.startService({ nodes: [], ...toWindowOverride(ignoreWindows) });
   return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
-}
-
-const pauseCompletionTimeoutMs = 20_000;
-
-/**
- * The journal records a pause before the service has undone its temporary changes and exited. The run cannot be resumed until then.
- *
- * @throws CommandRefusedError if the service is still active after the timeout.
- */
-async function waitUntilPauseIsComplete(
-  session: CliSession,
-  actions: CliActions,
-  run: string,
-): Promise<{ readonly isServiceActive: boolean; readonly state: RunState }> {
-  const { clock } = session.environment;
-  const deadlineMs = clock.elapsed() + pauseCompletionTimeoutMs;
-  for (;;) {
-    // The service's state is read before the journal, because an inactive service cannot change the journal after it has been read.
-    const isServiceActive = await actions.isServiceActive();
-    const state = await getUnfinishedRunById(session, run);
-    if (!isServiceActive || state.phase !== 'paused') return { isServiceActive, state };
-    if (clock.elapsed() >= deadlineMs)
-      throw new CommandRefusedError('proxroll.service is busy, so the run was not resumed', '', 'try again in a moment');
-    await clock.sleep(500);
-  }
 }
 
 /**

@@ -12,7 +12,7 @@ import { Exit } from '../exit-codes.ts';
 import { addAcceptOption } from '../options.ts';
 import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
-import { findBlockingRun, findNewestUnfinishedRun, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
+import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
 
@@ -97,17 +97,9 @@ function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun:
 async function undrain(session: CliSession, node: string, { accept, json }: UndrainOptions): Promise<void> {
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
-  // The service's state is read before the journal, because an inactive service cannot change the journal after it has been read.
-  const isRunning = await actions.isServiceActive();
-  const state = requireDrainRun(node, await findNewestUnfinishedRun(actions));
-  if (isRunning && state.phase === 'paused')
-    throw new CommandRefusedError(
-      `proxroll.service is busy, so ${node} is still drained`,
-      '',
-      'repeat this command in a moment',
-      Exit.busy,
-    );
-  if (!isRunning) {
+  const readDrainRun = async () => requireDrainRun(node, await findNewestUnfinishedRun(actions));
+  const { isServiceActive, state } = await readRunToResume(session, actions, readDrainRun);
+  if (!isServiceActive) {
     const offered = (state.phase === 'paused' ? state.paused?.acceptable : undefined) ?? [];
     const accepting = describeAcceptancesOrThrow(accept ?? [], offered, listAcceptedIds(state));
     for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);

@@ -4,7 +4,7 @@ import { formatList } from '../../model/text/format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
-import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { findNewestUnfinishedRun, readRunToResume } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
@@ -18,16 +18,13 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     .action(async ({ accept, now, json }: { accept?: readonly string[]; now?: true; json?: true }) => {
       session.setRunScope(omitUndefined({ accept }));
       const actions = await session.connect();
-      // The service's state is read before the journal. In the other order, a run that ends between the two reads would look interrupted,
-      // and a new run would be started.
-      const isRunning = await actions.isServiceActive();
-      const state = await findNewestUnfinishedRun(actions);
+      const { isServiceActive, state } = await readRunToResume(session, actions, () => findNewestUnfinishedRun(actions));
       if (state === undefined) {
         if (json) session.printJson({ phase: 'none' });
         session.printNotice('There is no paused run to resume.');
         return;
       }
-      if (!isRunning) {
+      if (!isServiceActive) {
         const accepting = accept === undefined ? [] : await describeAcceptances(accept, state, actions);
         for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
         await actions.startService({ nodes: [], ...omitUndefined({ ignoreWindows: now }) });

@@ -38,3 +38,35 @@ test('starts no new run when the run finishes while resume is checking the servi
   );
   assert.match(out + err, /There is no paused run to resume/);
 });
+
+// The journal records a pause before the service has undone its temporary changes and exited.
+for (const [pause, proceed] of [
+  ['run --yes', 'resume'],
+  ['drain pve2', 'undrain pve2'],
+] as const)
+  for (const [busyQueries, expectedExit, finalPhase] of [
+    [3, 0, 'finished'],
+    [1000, 5, 'paused'],
+  ] as const)
+    test(`${proceed} exits with ${expectedExit} if the pausing service is active for ${busyQueries} more queries`, async () => {
+      let remaining = 0;
+      const active = { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\nExecMainStatus=0\n', stderr: '' }] } as const;
+      const service = await SimulatedProgram.make({
+        world: presetWorlds['three-nodes'] ?? { nodes: {} },
+        ownNode: 'pve1',
+        config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n',
+        hooks: [
+          {
+            before: ({ commands }) =>
+              commands[0]?.argv.join(' ').startsWith('systemctl show proxroll.service') === true && remaining-- > 0 ? active : undefined,
+          },
+        ],
+      });
+      await service.calls(pause.split(' '));
+      await service.ends();
+      remaining = busyQueries;
+      assert.equal((await service.calls(proceed.split(' '))).exit, expectedExit);
+      remaining = 0;
+      await service.ends();
+      assert.match((await service.calls(['status', '--json'])).out, new RegExp(`"phase": ?"${finalPhase}"`));
+    });
