@@ -159,9 +159,9 @@ function buildResumePolicy({ config }: Scenario): ResumePolicy {
 
 function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
   const settings = configSchema.parse(config);
-  // If a guest was shut down for a move that cannot continue, it is started where it is and not interrupted again to move it back.
   // A failed migration is retried with another target, and a guest cannot return from there if that node runs a newer release.
   const hasMixedReleases = new Set(Object.values(world.nodes).map(({ pve }) => pve ?? 9)).size > 1;
+  // If a guest was shut down for a move that cannot continue, it is started where it is and not interrupted again to move it back.
   const elsewhere = Object.entries(world.guests ?? {}).filter(
     ([vmid, { ha, tags = [], shutdownMs }]) =>
       hasMixedReleases ||

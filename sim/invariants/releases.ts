@@ -2,37 +2,45 @@
 import { getFaultEffect } from '../world/events.ts';
 import type { RunHistory } from './history.ts';
 
-/** Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt. */
-export function checkNoMoveToOlderRelease({ facts, journal, world }: RunHistory): string | undefined {
+/**
+ * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
+ *
+ * So is an early failback. The HA manager may count a node in maintenance as online for a moment after the node's HA service has started
+ * (`update` in PVE::HA::NodeStatus). It then moves guests back to the node and evacuates them again, which a paused run cannot prevent.
+ */
+export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHistory, 'facts' | 'journal' | 'world'>): string | undefined {
   const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
   const manualTargets = new Map<number, string>();
+  const rejoinedInMaintenance = new Set<string>();
+  const earlyFailbackNodes = new Map<number, string>();
   for (const [index, { event }] of facts.entries()) {
+    const isUnattended = (node: string) => isPausedWithNodeInMaintenance(journal, index, node);
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
     if (upgraded !== undefined) releases.set(upgraded, 9);
+    if (event.type === 'node.rejoined' && isInMaintenance(journal, index, event.node)) rejoinedInMaintenance.add(event.node);
     if (event.type !== 'migration.started') continue;
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
+    if (rejoinedInMaintenance.has(event.to) && isUnattended(event.to)) {
+      earlyFailbackNodes.set(event.vmid, event.to);
+      continue;
+    }
+    if (earlyFailbackNodes.get(event.vmid) === event.from && isUnattended(event.from)) continue;
     const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
-    if (
-      to < from &&
-      !isPausedWithNodeInMaintenance(
-        journal.filter(({ at }) => at <= index),
-        event.to,
-      )
-    )
-      return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
+    if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }
   return undefined;
 }
 
-/**
- * The HA manager may count a node in maintenance as online for a moment after the node has booted (`update` in PVE::HA::NodeStatus).
- * A paused run cannot keep the manager from moving guests back in that moment.
- */
-function isPausedWithNodeInMaintenance(journal: RunHistory['journal'], node: string): boolean {
-  const events = journal.map(({ event }) => event);
-  const lastChange = events.filter((event) => 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node).at(-1);
-  const lastPauseOrResume = events.filter(({ type }) => type === 'run.paused' || type === 'run.resumed').at(-1);
-  return lastPauseOrResume?.type === 'run.paused' && lastChange?.type === 'loan.taken';
+function isInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
+  const changes = journal.filter(
+    ({ at, event }) => at <= factIndex && 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node,
+  );
+  return changes.at(-1)?.event.type === 'loan.taken';
+}
+
+function isPausedWithNodeInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
+  const pausesAndResumes = journal.filter(({ at, event }) => at <= factIndex && /^run\.(paused|resumed)$/.test(event.type));
+  return pausesAndResumes.at(-1)?.event.type === 'run.paused' && isInMaintenance(journal, factIndex, node);
 }
