@@ -55,6 +55,11 @@ export interface StorageServerLocation {
   readonly vmid?: number;
   /** The reason why the server could not be located. */
   readonly unknownBecause?: string;
+  /**
+   * If no node has heard from the server, the guests that were not known to be running. The server may be one of them, so it has to be
+   * located again once any of them runs.
+   */
+  readonly stoppedVmids?: readonly number[];
 }
 
 export type ClusterMembership =

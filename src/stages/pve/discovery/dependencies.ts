@@ -9,20 +9,20 @@ import {
 } from '../../../gates/dependencies.ts';
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
+import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks } from './backup-servers.ts';
 import { isGuestUp } from './live-guests.ts';
-import { refreshClusterState } from './refresh.ts';
+import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
 
 /**
- * Reads which running guests have their disks on these machines. Nothing is queried if the machines serve no storage.
+ * Reads which running guests have their disks on these machines. Nothing is queried if the machines are known to serve no storage.
  *
  * @param fresh The cluster state, if the caller has just read it.
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
@@ -32,8 +32,11 @@ export async function readStorageDependencies(
   context: RunContext,
   fresh?: ClusterState,
 ): Promise<Dependencies> {
-  if (machines.every((machine) => listStoragesServedByMachine(machine, context.getClusterState()).length === 0)) return [];
-  const cluster = fresh ?? (await refreshClusterState(context)).snapshot;
+  const cached = context.getClusterState();
+  const mayHaveMissedServer = cached.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
+  if (!mayHaveMissedServer && machines.every((machine) => listStoragesServedByMachine(machine, cached).length === 0)) return [];
+  const observed = fresh ?? (await refreshClusterState(context)).snapshot;
+  const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
   const consumers: string[] = [];
   for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;

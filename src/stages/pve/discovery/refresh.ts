@@ -5,7 +5,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { withPeakMemoryUsage, withVmMemorySetting, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { ClusterState, StorageServerLocation } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { readGuestAndHaState, getClusterSettings } from './observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
@@ -72,9 +72,31 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
  * @throws UnreadableStateError if a server still cannot be located.
  */
 export async function ensureStorageServersLocated(context: RunContext): Promise<void> {
-  if (findStorageTopologyFailure(context.getClusterState()) === undefined) return;
-  const failure = findStorageTopologyFailure(await context.refreshClusterState());
+  if (findStorageTopologyFailure(context.getClusterState()) !== undefined) await readStorageServerLocations(context);
+}
+
+/**
+ * Locates the storage servers again if a guest has started since one of them was not found. A guest that serves storage is in no neighbour
+ * table while it is down, as it is just after its node has booted, so it looks like a server outside the cluster.
+ *
+ * @param running The guests that are running now.
+ * @throws UnreadableStateError if a server cannot be located.
+ */
+export async function withCurrentStorageServers(
+  cluster: ClusterState,
+  running: readonly GuestFacts[],
+  context: RunContext,
+): Promise<ClusterState> {
+  const stopped = new Set(cluster.serverLocations?.flatMap(({ stoppedVmids = [] }) => stoppedVmids));
+  if (!running.some(({ vmid }) => stopped.has(vmid))) return cluster;
+  return { ...cluster, serverLocations: await readStorageServerLocations(context) };
+}
+
+async function readStorageServerLocations(context: RunContext): Promise<readonly StorageServerLocation[]> {
+  const cluster = await context.refreshClusterState();
+  const failure = findStorageTopologyFailure(cluster);
   if (failure !== undefined) throw new UnreadableStateError(`cannot determine which machines serve the storages: ${failure}`);
+  return cluster.serverLocations ?? [];
 }
 
 function findStorageTopologyFailure({ guests, storageServers, serverLocations = [] }: ClusterState): string | undefined {

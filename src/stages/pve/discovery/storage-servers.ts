@@ -3,6 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { isIpAddress, listRequiredStorages } from '../../../gates/dependencies.ts';
+import { isKnownToBeRunning } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageServerLocation, ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -29,6 +30,7 @@ export async function locateStorageServers(
   const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));
   const needsIpv6 = resolved.some(({ addresses }) => valueOrDefault(addresses, []).some((address) => address.includes(':')));
   const networks = await Promise.all(nodes.map((node) => readNetwork(node, needsIpv6)));
+  const stoppedVmids = valueOrDefault(guests, []).flatMap((guest) => (guest.template || isKnownToBeRunning(guest) ? [] : [guest.vmid]));
   const serverLocations = resolved.map(({ server, addresses: resolution }): StorageServerLocation => {
     const addresses: readonly string[] = valueOrDefault(resolution, []);
     const node = networks.find(({ own }) => own.known && own.value.some((address) => addresses.includes(address)))?.name;
@@ -37,7 +39,12 @@ export async function locateStorageServers(
     const [vmid] = macs.flatMap((mac) => guestsByMac.get(mac) ?? []);
     const failures = [resolution, ...networks.map(({ own }) => own), ...tables].flatMap((result) => (result.known ? [] : [result.why]));
     const isLocated = node !== undefined || macs.length > 0;
-    return { server, addresses, ...omitUndefined({ node, vmid, unknownBecause: isLocated ? undefined : failures[0] }) };
+    if (isLocated) return { server, addresses, ...omitUndefined({ node, vmid }) };
+    return {
+      server,
+      addresses,
+      ...omitUndefined({ unknownBecause: failures[0], stoppedVmids: stoppedVmids.length > 0 ? stoppedVmids : undefined }),
+    };
   });
   return { serverLocations };
 }

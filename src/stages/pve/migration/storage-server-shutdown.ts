@@ -1,6 +1,6 @@
 /**
- * Waits for the slow shutdown of a guest that serves storage to other guests. Such a guest may stop minutes after its shutdown command has
- * timed out, and the guests that use its storage must not be started in the meantime.
+ * Keeps the shutdown of a guest that serves storage apart from the start of the guests that use it. Such a guest may stop minutes after its
+ * shutdown command has timed out.
  */
 import { guestToMachineIdentity, listRequiredStorages, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -8,7 +8,7 @@ import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.t
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { isGuestUp } from '../discovery/live-guests.ts';
+import { detectStartingGuests, isGuestUp } from '../discovery/live-guests.ts';
 import { shutdownGracePeriodMs, startGuestOperation } from './guest-operation.ts';
 
 export function findStorageServerGuest(vmid: number, context: RunContext): GuestFacts | undefined {
@@ -20,6 +20,18 @@ export function findStorageServerGuest(vmid: number, context: RunContext): Guest
 export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, cluster: ClusterState): boolean {
   const served = listStoragesServedByMachine(guestToMachineIdentity(server), cluster);
   return listRequiredStorages(consumer).some((storage) => served.includes(storage));
+}
+
+/**
+ * Checks whether the node has just booted and is starting its guests, while one of them may serve storage. Stopping the server at that
+ * moment would leave the guests that start after it without their disks.
+ */
+export async function mayStorageConsumersStillStart(node: string, guests: readonly GuestFacts[], context: RunContext): Promise<boolean> {
+  const { serverLocations = [] } = context.getClusterState();
+  const mayServeStorage = ({ vmid }: GuestFacts) =>
+    findStorageServerGuest(vmid, context) !== undefined || serverLocations.some(({ stoppedVmids }) => stoppedVmids?.includes(vmid));
+  if (!guests.some((guest) => guest.node === node && mayServeStorage(guest))) return false;
+  return (await detectStartingGuests(node, guests, context)) !== undefined;
 }
 
 /**

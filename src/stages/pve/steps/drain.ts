@@ -33,13 +33,13 @@ import {
   tryEvacuateGuest,
 } from '../migration/drain-dispatch.ts';
 import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure } from '../migration/drain-results.ts';
-import { pollStorageGuestShutdown } from '../migration/storage-server-shutdown.ts';
+import { mayStorageConsumersStillStart, pollStorageGuestShutdown } from '../migration/storage-server-shutdown.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import { prefetchMigrationPreconditions, consumePrefetchedPreconditions } from '../migration/precondition-cache.ts';
-import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';
+import { ensureStorageServersLocated, refreshClusterState, withCurrentStorageServers } from '../discovery/refresh.ts';
 import { getActiveGuestMoves } from '../migration/guest-operation.ts';
 import {
   assertNoHaGuestInErrorState,
@@ -160,10 +160,11 @@ async function dispatchDrainMoves(
       drain.preconditions,
     ),
   ]);
-  const { snapshot: cluster, guests, booted } = observed;
+  const { guests, booted } = observed;
   assertNoGuestAbandonedByHa(observed);
   await assertNoHaContainerStuckStopped(step, guests, context);
   const remaining = await listGuestsBlockingDrain(step, observed, context);
+  const cluster = await withCurrentStorageServers(observed.snapshot, remaining, context);
   const pendingMaintenance = describePendingHaMaintenance(node, cluster, context);
   const haMoves = describeActiveHaMoves(node, observed);
   const stopped = await listGuestsStoppedMidMove(guests, context);
@@ -221,9 +222,11 @@ async function dispatchDrainMoves(
   for (const { guest, to } of capacityMoves)
     if (freeSlots > 0 && (await tryStartMoveToFreeCapacity(guest, to, cluster, drain))) freeSlots--;
   const waitsForCapacity = capacityMoves.length > 0 || activeMoves.some((move) => move.from !== node && move.to !== node);
-  const ready = waitsForCapacity
-    ? []
-    : waiting.filter((guest) => isGuestReadyToEvacuate(guest, remaining, cluster, context.runtime.config));
+  const waitsForAutostart = waiting.length > 0 && (await mayStorageConsumersStillStart(node, guests, context));
+  const ready =
+    waitsForCapacity || waitsForAutostart
+      ? []
+      : waiting.filter((guest) => isGuestReadyToEvacuate(guest, remaining, cluster, context.runtime.config));
   for (const guest of sortGuestsByMemoryDescending(ready))
     if (freeSlots > 0 && (await tryEvacuateGuest(guest, waiting, cluster, drain))) freeSlots--;
   drain.next = limitToPrefetchBatch([...capacityMoves.map(({ guest }) => guest), ...sortGuestsByMemoryDescending(waiting)], context);
