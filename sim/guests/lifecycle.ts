@@ -13,6 +13,7 @@ interface GuestWorld extends SimHosts {
   readonly storages: SimStorages;
   readonly tasks: SimTasks;
   readonly pmxcfs: { touchGuests(): void };
+  readonly ha: { scheduleRound(): void };
 }
 
 /** The result of a task: `OK` or an error message. */
@@ -112,7 +113,10 @@ export class SimGuests {
         const { starts } = guest;
         if (late && !force && Number.isFinite(durationMs))
           world.timers.after(durationMs - timeoutMs, () => {
-            if (guest.exists && guest.starts === starts) this.halt(guest, cause);
+            if (!guest.exists || guest.starts !== starts) return;
+            this.halt(guest, cause);
+            // The LRM checks its services in every round, and starts one that has stopped.
+            if (guest.ha !== undefined) world.ha.scheduleRound();
           });
         world.tasks.end(task, late && !force ? 'VM quit/powerdown failed - got timeout' : 'OK');
         resolve(task.status ?? 'OK');
