@@ -6,7 +6,7 @@ import type { RunHistory } from './history.ts';
  * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
  *
  * So is an early failback. The HA manager may count a node in maintenance as online for a moment after the node's HA service has started
- * (`update` in PVE::HA::NodeStatus). It then moves guests back to the node and evacuates them again, which a paused run cannot prevent.
+ * (`update` in PVE::HA::NodeStatus). It then moves guests back to the node and evacuates them again, whatever the run is doing.
  */
 export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHistory, 'facts' | 'journal' | 'world'>): string | undefined {
   const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
@@ -14,7 +14,6 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHis
   const rejoinedInMaintenance = new Set<string>();
   const earlyFailbackNodes = new Map<number, string>();
   for (const [index, { event }] of facts.entries()) {
-    const isUnattended = (node: string) => isPausedWithNodeInMaintenance(journal, index, node);
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
@@ -22,11 +21,12 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHis
     if (event.type === 'node.rejoined' && isInMaintenance(journal, index, event.node)) rejoinedInMaintenance.add(event.node);
     if (event.type !== 'migration.started') continue;
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
-    if (rejoinedInMaintenance.has(event.to) && isUnattended(event.to)) {
+    const isManaged = world.guests.find(event.vmid)?.ha !== undefined;
+    if (isManaged && rejoinedInMaintenance.has(event.to) && isInMaintenance(journal, index, event.to)) {
       earlyFailbackNodes.set(event.vmid, event.to);
       continue;
     }
-    if (earlyFailbackNodes.get(event.vmid) === event.from && isUnattended(event.from)) continue;
+    if (earlyFailbackNodes.get(event.vmid) === event.from && isInMaintenance(journal, index, event.from)) continue;
     const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
     if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }
@@ -38,9 +38,4 @@ function isInMaintenance(journal: RunHistory['journal'], factIndex: number, node
     ({ at, event }) => at <= factIndex && 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node,
   );
   return changes.at(-1)?.event.type === 'loan.taken';
-}
-
-function isPausedWithNodeInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
-  const pausesAndResumes = journal.filter(({ at, event }) => at <= factIndex && /^run\.(paused|resumed)$/.test(event.type));
-  return pausesAndResumes.at(-1)?.event.type === 'run.paused' && isInMaintenance(journal, factIndex, node);
 }
