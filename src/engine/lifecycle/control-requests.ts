@@ -36,6 +36,19 @@ export async function sendControlRequest(store: StateStore, request: ControlRequ
   return true;
 }
 
+/**
+ * Stores a request to cancel a run that was not allowed to start. If this process dies while it ends the run, the next one reads the
+ * reason, so that the run does not appear to have been cancelled by a user.
+ */
+export async function sendRefusal(store: StateStore, reason: string): Promise<void> {
+  await store.write(path, `cancel\n${(await readPauseOrCancelRequestUser(store)) ?? ''}\n${reason}\n`);
+}
+
+export async function readRefusalReason(store: StateStore): Promise<string | undefined> {
+  const reason = (await store.read(path))?.split('\n').slice(2, -1).join('\n');
+  return reason === '' ? undefined : reason;
+}
+
 function endsRun(request: ControlRequest | 'nothing'): boolean {
   return request === 'stop' || request === 'cancel';
 }

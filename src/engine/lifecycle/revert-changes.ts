@@ -6,7 +6,14 @@ import { formatUnrevertedChange, type TemporaryChange } from '../../model/run/te
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
-import { clearControlRequest, ProcessStoppedError, sendControlRequest, readPauseOrCancelRequestUser } from './control-requests.ts';
+import {
+  clearControlRequest,
+  ProcessStoppedError,
+  sendControlRequest,
+  sendRefusal,
+  readPauseOrCancelRequestUser,
+  readRefusalReason,
+} from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
@@ -17,13 +24,14 @@ import { endAllDisruptions } from '../safety/disruptions.ts';
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
  *
- * @param refused - The reason why the run was not allowed to start. It is omitted if a user cancelled the run.
+ * @param refusal - The reason why the run was not allowed to start. It is omitted if a user cancelled the run.
  * @throws ProcessStoppedError if this process is stopped first. The next process then reverts the rest.
  */
-export async function revertAndAbandonRun(context: RunContext, refused?: string): Promise<void> {
+export async function revertAndAbandonRun(context: RunContext, refusal?: string): Promise<void> {
   const { store } = context.runtime.ports;
   const by = await readPauseOrCancelRequestUser(store);
-  await sendControlRequest(store, 'cancel', by);
+  const refused = refusal ?? (await readRefusalReason(store));
+  await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
   await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
   await endAllDisruptions(context, 'cancelled');
   await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);

@@ -89,8 +89,10 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   const verdict = admitRun({ trigger, config: runtime.config, hold, run });
   if (verdict.kind === 'held') return verdict;
   if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
-  if (unfinished !== undefined && (await isCancelled(store, unfinished)))
-    return resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, true);
+  if (unfinished !== undefined && (await isCancelled(store, unfinished))) {
+    const outcome = await resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, true);
+    return outcome.kind === 'abandoned' ? describeEndedRun(outcome.state) : outcome;
+  }
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) {
     await releaseLeftoverClusterLock(runtime, ended);
@@ -104,7 +106,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   return beginRun(withManualNode(admitted, trigger.drain), trigger.drain === undefined ? options : { ...options, only: [trigger.drain] });
 }
 
-/** Returns the outcome of a run whose process died after it had recorded how the run ended. */
+/** Returns the outcome of a run that an earlier process had ended, or had begun to end. */
 function describeEndedRun(state: RunState): RunOutcome {
   const { phase, refused, run } = state;
   if (refused === undefined) return { kind: phase === 'paused' || phase === 'abandoned' ? phase : 'finished', state };
