@@ -200,6 +200,15 @@ export async function checkWhetherToCancelMove(move: GuestMove, unit: string, co
   return watched.cancelled;
 }
 
+/** Returns how long ago the operation began. It uses the monotonic clock where it can, because the wall clock may have jumped since. */
+export function getGuestOperationAgeMs(move: GuestMove, context: RunContext): number {
+  const { clock } = context.runtime.ports;
+  const unit = getGuestOperationSystemdUnit(move, context);
+  const wallAgeMs = clock.now() - move.startedAtMs;
+  if (wallAgeMs >= 0 && !getWatchedOperations(context).has(unit)) return wallAgeMs;
+  return clock.elapsed() - getWatchedOperation(unit, context).firstSeenMs;
+}
+
 export function getMoveCancellationReason(unit: string, context: RunContext): string | undefined {
   return getWatchedOperation(unit, context).cancelled;
 }

@@ -9,7 +9,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { detectStartingGuests, isGuestUp } from '../discovery/live-guests.ts';
-import { shutdownGracePeriodMs, startGuestOperation } from './guest-operation.ts';
+import { getGuestOperationAgeMs, shutdownGracePeriodMs, startGuestOperation } from './guest-operation.ts';
 
 export function findStorageServerGuest(vmid: number, context: RunContext): GuestFacts | undefined {
   const cluster = context.getClusterState();
@@ -44,9 +44,8 @@ export async function pollStorageGuestShutdown(context: RunContext): Promise<str
   const state = context.state();
   for (const move of state.guests) {
     if (move.how !== 'shutdown' || move.mayStop !== true || listMovesOfGuest(state, move.vmid).at(-1) !== move) continue;
-    const ageMs = context.runtime.ports.clock.now() - move.startedAtMs;
     const guest = findStorageServerGuest(move.vmid, context);
-    if (guest === undefined || ageMs < 0 || ageMs >= shutdownGracePeriodMs) continue;
+    if (guest === undefined || getGuestOperationAgeMs(move, context) >= shutdownGracePeriodMs) continue;
     // If the guest has stopped by now, its shutdown is repeated. The repeated shutdown succeeds at once and records the guest as stopped in
     // the journal, so that the guest is started again when the run pauses.
     if (!(await isGuestUp(guest, context))) await startGuestOperation(guest, 'shutdown', guest.node, context);
