@@ -109,13 +109,14 @@ export class SimHaManager {
     this.scheduleRound();
   }
 
-  nodeBack(node: SimNode): void {
+  /** @param mayRestartLrm False if the node has stayed in the cluster and only regains quorum, so that its LRM keeps its mode. */
+  nodeBack(node: SimNode, mayRestartLrm: boolean): void {
     const haNode = this.node(node.name);
     haNode.shutDownCleanly = false;
     haNode.known = true;
     haNode.noQuorumSinceMs = undefined;
     const chance = this.#world.random.stream('lrm-begins');
-    haNode.isLrmStarting = haNode.requested && !chance.quiet && chance.chance(0.5);
+    haNode.isLrmStarting = haNode.requested && !chance.quiet && chance.chance(0.5) && mayRestartLrm;
     haNode.lrmMode = haNode.requested && !haNode.isLrmStarting ? 'maintenance' : 'active';
     haNode.lrmModeAtMs = this.#world.timers.now() - this.#world.latencies.haNodeStatusMs;
     this.scheduleRound();
