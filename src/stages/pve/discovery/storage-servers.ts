@@ -3,7 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { isIpAddress, listRequiredStorages } from '../../../gates/dependencies.ts';
-import { isKnownToBeRunning } from '../../../model/guests/guest.ts';
+import { isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageServerLocation, ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -30,7 +30,9 @@ export async function locateStorageServers(
   const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));
   const needsIpv6 = resolved.some(({ addresses }) => valueOrDefault(addresses, []).some((address) => address.includes(':')));
   const networks = await Promise.all(nodes.map((node) => readNetwork(node, needsIpv6)));
-  const stoppedVmids = valueOrDefault(guests, []).flatMap((guest) => (guest.template || isKnownToBeRunning(guest) ? [] : [guest.vmid]));
+  // The guests of a node that has lost power are reported as running for some time.
+  const isRunning = (guest: GuestFacts) => isKnownToBeRunning(guest) && nodes.some(({ host }) => host.name === guest.node);
+  const stoppedVmids = valueOrDefault(guests, []).flatMap((guest) => (guest.template || isRunning(guest) ? [] : [guest.vmid]));
   const serverLocations = resolved.map(({ server, addresses: resolution }): StorageServerLocation => {
     const addresses: readonly string[] = valueOrDefault(resolution, []);
     const node = networks.find(({ own }) => own.known && own.value.some((address) => addresses.includes(address)))?.name;
