@@ -11,6 +11,8 @@ type JournalEvent = TimedJournalEvent['event'];
 const maintenance: JournalEvent = { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } };
 const rejoined: WorldEvent = { type: 'node.rejoined', node: 'pve1' };
 const move = (vmid: number, from: string, to: string): WorldEvent => ({ type: 'migration.started', vmid, title: `vm ${vmid}`, from, to });
+const lostPower: WorldEvent = { type: 'guest.stopped', vmid: 101, title: 'vm 101', node: 'pve1', cause: 'power-loss', why: '' };
+const started: WorldEvent = { type: 'guest.runs', vmid: 101, title: 'vm 101', node: 'pve1', how: 'started' };
 const [back, away] = [move(101, 'pve2', 'pve1'), move(101, 'pve1', 'pve2')];
 
 for (const [situation, olderNode, journal, events, isAllowed] of [
@@ -21,6 +23,8 @@ for (const [situation, olderNode, journal, events, isAllowed] of [
   ['the evacuation that follows an early failback', 'pve2', [maintenance], [rejoined, back, away], true],
   ['an evacuation without an early failback', 'pve2', [maintenance], [rejoined, away], false],
   ['the evacuation of another guest', 'pve2', [maintenance], [rejoined, back, move(102, 'pve1', 'pve2')], false],
+  ['the recovery of an HA guest after a power failure', 'pve2', [], [lostPower, away], true],
+  ['a move of an HA guest that has recovered', 'pve2', [], [lostPower, started, away], false],
 ] as const)
   test(`${situation} ${isAllowed ? 'may' : 'must not'} go to an older release`, () => {
     const nodes = { ...threeNodeWorld.nodes, [olderNode]: { ...threeNodeWorld.nodes[olderNode], pve: 8 as const } };
