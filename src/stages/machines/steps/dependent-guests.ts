@@ -17,9 +17,11 @@ import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { readStorageDependencies } from '../../pve/discovery/dependencies.ts';
-import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
+import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+
+type GuestStoppedChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
 
 interface LocatedDependant extends StorageDependentGuest {
   readonly node: string;
@@ -39,7 +41,7 @@ function listDependantFacts({ dependants = [] }: MachineStep, context: RunContex
   return valueOrDefault(context.getClusterState().guests, []).filter((guest) => dependants.some(({ vmid }) => vmid === guest.vmid));
 }
 
-function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly Extract<TemporaryChange, { kind: 'guest-stopped' }>[] {
+function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {
   return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
 }
 
@@ -51,11 +53,31 @@ function getShutdownElapsedMs(change: TemporaryChange, context: RunContext): num
   return context.runtime.ports.clock.now() - (context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0);
 }
 
+interface GuestShutdown extends LocatedDependant {
+  readonly unit: string;
+  readonly job: Exclude<SystemdJobState, { kind: 'working' }>;
+  readonly change: GuestStoppedChange | undefined;
+}
+
+type FailedGuestShutdown = GuestShutdown & { readonly job: { readonly kind: 'failed' } };
+
+function hasShutdownFailed(shutdown: GuestShutdown): shutdown is FailedGuestShutdown {
+  return shutdown.job.kind === 'failed' && !shutdown.isDown;
+}
+
+/** `qm` and `pct` stop waiting at their timeout, but the guest may still be shutting down. */
+function isWorthWaitingFor({ job, change }: FailedGuestShutdown, context: RunContext): boolean {
+  return !didCommandFailBeforeTouchingGuest(job.log) && change !== undefined && getShutdownElapsedMs(change, context) < maxShutdownWaitMs;
+}
+
 /**
- * Records that the guest may still shut down. The request is dated at most `maxShutdownWaitMs` back, because a longer gap means that the
+ * Records whether the guest may still shut down. The request is dated at most `maxShutdownWaitMs` back, because a longer gap means that the
  * wall clock jumped forward. The guest's uptime would then suggest that it has restarted since the request.
  */
-async function recordPendingShutdown(change: Extract<TemporaryChange, { kind: 'guest-stopped' }>, context: RunContext): Promise<void> {
+async function recordFailedShutdown({ job, change }: FailedGuestShutdown, context: RunContext): Promise<void> {
+  if (change === undefined) return;
+  if (didCommandFailBeforeTouchingGuest(job.log))
+    return context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
   const askedAtMs = context.runtime.ports.clock.now() - Math.min(getShutdownElapsedMs(change, context), maxShutdownWaitMs);
   await context.record({ type: 'loan.taken', loan: { ...change, askedAtMs } });
 }
@@ -83,36 +105,34 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     },
     probe: async (step, _memo, context) => {
       const guests = await locateDependants(step, context);
-      let hasEnded = false;
-      let isLate = false;
-      for (const { vmid, title, node, isDown } of guests) {
-        const [hostShell, unit] = [getHostShell(context, node), guestOperationUnitName(vmid, context.state().run, 0)];
-        const job = await readSystemdJobState(hostShell, unit);
-        if (job.kind === 'working') return { yes: false, seen: `${title} is shutting down` };
-        const neverAsked = job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log);
-        const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
-        const isWaitOver = change === undefined || getShutdownElapsedMs(change, context) >= maxShutdownWaitMs;
-        // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
-        if (job.kind === 'failed' && !isDown && !neverAsked && !isWaitOver) {
-          isLate = true;
-          continue;
-        }
-        if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
-        hasEnded ||= job.kind === 'succeeded';
-        if (job.kind !== 'failed' || isDown) continue;
-        if (neverAsked && change !== undefined)
-          await context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
-        else if (change !== undefined) await recordPendingShutdown(change, context);
+      const shutdowns: GuestShutdown[] = [];
+      // A failure is handled only once all commands have ended, because a guest that is shutting down still seems to be running.
+      for (const guest of guests) {
+        const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
+        const job = await readSystemdJobState(getHostShell(context, guest.node), unit);
+        if (job.kind === 'working') return { yes: false, seen: `${guest.title} is shutting down` };
+        shutdowns.push({ ...guest, unit, job, change: listStoppedGuests(step, context).find(({ vmid }) => vmid === guest.vmid) });
+      }
+      const failed = shutdowns.filter(hasShutdownFailed);
+      const refused = failed.find((shutdown) => !isWorthWaitingFor(shutdown, context));
+      for (const shutdown of shutdowns) {
+        const { node, unit, job } = shutdown;
+        if (job.kind !== 'absent' && (refused !== undefined || !hasShutdownFailed(shutdown)))
+          await removeSystemdJob(getHostShell(context, node), unit, job.kind);
+      }
+      if (refused !== undefined) {
+        for (const shutdown of failed) await recordFailedShutdown(shutdown, context);
         throw new PauseError('check.blocked', {
-          what: `${title} did not shut down, so ${step.node} was not patched`,
-          seen: job.cause,
-          next: `shut the guest down manually on ${node}; then: proxroll run`,
+          what: `${refused.title} did not shut down, so ${step.node} was not patched`,
+          seen: refused.job.cause,
+          next: `shut the guest down manually on ${refused.node}; then: proxroll run`,
         });
       }
+      const wasRequested = failed.length > 0 || shutdowns.some(({ job }) => job.kind === 'succeeded');
       const up = guests.filter(({ isDown }) => !isDown).map(({ title }) => title);
       return up.length === 0
         ? { yes: true }
-        : { yes: false, seen: `still running: ${up.join(', ')}`, ...(hasEnded || isLate ? {} : { again: true }) };
+        : { yes: false, seen: `still running: ${up.join(', ')}`, ...(wasRequested ? {} : { again: true }) };
     },
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
