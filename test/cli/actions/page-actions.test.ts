@@ -8,6 +8,7 @@ import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts'
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
+import { createPausingService } from '../pausing-service.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 import { runFakeCli, unusedPageHooks } from '../fake-environment.ts';
 
@@ -287,24 +288,12 @@ for (const [busyQueries, expected, finalPhase] of [
   [1000, /"refused":"proxroll.service is busy, so the run was not resumed"/, 'paused'],
 ] as const)
   test(`resume leaves the run ${finalPhase} if the pausing service is active for ${busyQueries} more queries`, async () => {
-    let remaining = 0;
-    const active = { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\nExecMainStatus=0\n', stderr: '' }] } as const;
-    const service = await SimulatedProgram.make({
-      world: presetWorlds['three-nodes'] ?? { nodes: {} },
-      ownNode: 'pve1',
-      config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n',
-      hooks: [
-        {
-          before: ({ commands }) =>
-            commands[0]?.argv.join(' ').startsWith('systemctl show proxroll.service') === true && remaining-- > 0 ? active : undefined,
-        },
-      ],
-    });
+    const { service, stayActiveFor } = await createPausingService();
     assert.equal(await service.runs(), 4);
     const { run, paused } = await runOf(service);
-    remaining = busyQueries;
+    stayActiveFor(busyQueries);
     assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 })), expected);
-    remaining = 0;
+    stayActiveFor(0);
     await service.ends();
     assert.equal((await runOf(service)).phase, finalPhase);
   });

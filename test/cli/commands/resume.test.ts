@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { createServiceWithPausedRun } from '../../paused-service.ts';
+import { createPausingService } from '../pausing-service.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 // Kernel errors are compared without their numbers.
@@ -49,24 +50,12 @@ for (const [pause, proceed] of [
     [1000, 5, 'paused'],
   ] as const)
     test(`${proceed} exits with ${expectedExit} if the pausing service is active for ${busyQueries} more queries`, async () => {
-      let remaining = 0;
-      const active = { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\nExecMainStatus=0\n', stderr: '' }] } as const;
-      const service = await SimulatedProgram.make({
-        world: presetWorlds['three-nodes'] ?? { nodes: {} },
-        ownNode: 'pve1',
-        config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n',
-        hooks: [
-          {
-            before: ({ commands }) =>
-              commands[0]?.argv.join(' ').startsWith('systemctl show proxroll.service') === true && remaining-- > 0 ? active : undefined,
-          },
-        ],
-      });
+      const { service, stayActiveFor } = await createPausingService();
       await service.calls(pause.split(' '));
       await service.ends();
-      remaining = busyQueries;
+      stayActiveFor(busyQueries);
       assert.equal((await service.calls(proceed.split(' '))).exit, expectedExit);
-      remaining = 0;
+      stayActiveFor(0);
       await service.ends();
       assert.match((await service.calls(['status', '--json'])).out, new RegExp(`"phase": ?"${finalPhase}"`));
     });
