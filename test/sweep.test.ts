@@ -125,3 +125,10 @@ test('finds a bug that appears only after a crash, with a command that reproduce
   assert.ok(text.endsWith(`  again: ${formatSweepCommand(place)}`));
   assert.match(formatSweepCommand(place), /^npm run sweep -- settled-three-nodes --fault 'killed before, back later' --at \d+$/);
 });
+
+test('patches a guest even if any one connection is refused', async () => {
+  const places = await listFaultInjectionPoints(readSweepScenario('update-command-fails'), new Set());
+  const refusals = places.filter(({ fault }) => fault.title === 'refused');
+  assert.ok(refusals.length > 0);
+  for (const place of refusals) assert.deepEqual((await runWithFaultAt(place)).wrong, [], formatSweepCommand(place));
+});

@@ -119,6 +119,12 @@ export function summarizePendingUpdates({
 const agentBootGraceS = 180;
 
 const quickDisconnectMs = 10_000;
+const quickRefusalMs = 1000;
+
+/** A connection that dropped quickly or was refused at once is retried. A connection that hung would only hang again. */
+function isWorthRetrying({ kind }: ShellError, tookMs: number): boolean {
+  return (kind === 'no-answer' && tookMs < quickDisconnectMs) || (kind === 'unreachable' && tookMs < quickRefusalMs);
+}
 
 /**
  * Connects to a machine and determines whether it can be patched.
@@ -140,8 +146,7 @@ export async function inspectMachine(
       return await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) });
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
-      // A connection that dropped quickly is retried once. A connection that hung is not retried, because it would only hang again.
-      if (tries === 1 && error.kind === 'no-answer' && ports.clock.elapsed() - beganMs < quickDisconnectMs) continue;
+      if (tries === 1 && isWorthRetrying(error, ports.clock.elapsed() - beganMs)) continue;
       if (stop?.aborted !== false || !(await isBooting(error, host, ports)))
         return skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
       await ports.clock.sleep(5_000, stop);
