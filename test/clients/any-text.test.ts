@@ -236,8 +236,10 @@ function changed(good: string, chance: RandomStream): Odd {
 }
 
 const lengths = [2_000, 8_000];
-/** Shorter times are just noise on a busy machine. */
-const leastMs = 12;
+/** Shorter times are just noise. */
+const suspiciousMs = 12;
+/** The CPU time of a process includes its garbage collector and compiler threads. They can explain 50 ms on a busy machine, but not this. */
+const conclusiveMs = 1_000;
 
 function workMs(read: () => unknown): number {
   const before = process.cpuUsage();
@@ -246,26 +248,31 @@ function workMs(read: () => unknown): number {
   return (user + system) / 1000;
 }
 
-/** Describes the problem if four times the input takes more than eight times the CPU time, in three measurements in a row. */
-function slowed(read: (text: string) => unknown, [before, again, after]: Odd): string | undefined {
-  const textOf = (length: number) => before + again.repeat(length / again.length) + after;
-  for (const length of lengths) {
-    const tooMuch = () => {
-      const ms = workMs(() => read(textOf(length)));
-      return ms > leastMs && ms > 8 * workMs(() => read(textOf(length / 4))) ? ms : undefined;
-    };
-    const ms = tooMuch();
-    if (ms !== undefined && tooMuch() !== undefined && tooMuch() !== undefined)
-      return `${Math.round(ms)} ms for ${length} characters: ${JSON.stringify([before, again, after])}`;
+/**
+ * Describes the problem if four times the input takes more than eight times the CPU time. A suspicious result is followed up with ever
+ * longer input until the time is conclusive, because a slow parser gets worse with each step and noise does not.
+ */
+function findSuperlinearGrowth(read: (text: string) => unknown, [before, again, after]: Odd, length: number): string | undefined {
+  const measureMs = (size: number) => workMs(() => read(before + again.repeat(size / again.length) + after));
+  for (let size = length; ; size *= 4) {
+    const ms = measureMs(size);
+    if (ms <= suspiciousMs || ms <= 8 * measureMs(size / 4)) return undefined;
+    if (ms > conclusiveMs) return `${Math.round(ms)} ms for ${size} characters: ${JSON.stringify([before, again, after])}`;
   }
-  return undefined;
 }
+
+test('the check reports a regular expression that backtracks quadratically', () => {
+  const trimEnd = (text: string) => text.replace(/\s+$/, '');
+  // One attempt may miss it, if noise inflates the measurement of a shorter input.
+  assert.ok([16_000, 16_000, 16_000].some((length) => findSuperlinearGrowth(trimEnd, ['x', ' ', 'x'], length) !== undefined));
+});
 
 const chance = new SeededRandom(1);
 for (const { name, read, good } of readers)
-  test(`${name} takes any text, and no longer for it than it is long`, () => {
+  test(`${name} accepts any text in linear time`, () => {
     const stream = chance.stream(name);
-    for (const odd of [...always, ...Array.from({ length: 30 }, () => changed(good, stream))]) assert.equal(slowed(read, odd), undefined);
+    for (const odd of [...always, ...Array.from({ length: 30 }, () => changed(good, stream))])
+      for (const length of lengths) assert.equal(findSuperlinearGrowth(read, odd, length), undefined);
     const noise = Array.from({ length: 20_000 }, () => String.fromCharCode(stream.int(stream.chance(0.9) ? 128 : 65_536))).join('');
     read(noise);
   });
