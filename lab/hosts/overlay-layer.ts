@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { run } from '../command.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
@@ -24,6 +25,12 @@ const enabledUnits = [
 ];
 
 const unitsWithBootIdDropIn = ['proxroll', 'proxroll-metrics'];
+
+/**
+ * A host's uptime starts at up to one second, because `unshare` shifts the clock by whole seconds. Packages that were installed just before
+ * the boot would seem to be newer than the boot, and proxroll would reboot the host for them.
+ */
+const minPackageAgeAtBootMs = 2_000;
 
 export interface OverlayLayerOptions {
   readonly name: string;
@@ -78,6 +85,7 @@ export async function buildOverlayLayer(
   await mkdir(folder);
   for (const archive of plan.archives) await cp(archive, join(folder, basename(archive)));
   await runInChroot('sh', '-c', 'dpkg --force-unsafe-io --install /tmp/v1/*.deb && rm -r /tmp/v1');
+  const packagesAreOldEnough = delay(minPackageAgeAtBootMs);
   await runInChroot('apt-mark', 'manual', plan.chosen);
   await runInChroot('systemctl', 'mask', ...plan.masked);
   await runInChroot('systemctl', 'enable', ...plan.enabled);
@@ -92,6 +100,7 @@ export async function buildOverlayLayer(
   );
   await run(['umount', join(root, 'proc')]);
   await run(['umount', root]);
+  await packagesAreOldEnough;
   return upper;
 }
 
