@@ -103,6 +103,10 @@ export function getKernelRelease(suite: Suite, release: ReleaseName): string {
   return `${versions[suite][release].kernel}-pve`;
 }
 
+export function getKernelPackageName(suite: Suite, release: ReleaseName): string {
+  return `proxmox-kernel-${getKernelRelease(suite, release)}-signed`;
+}
+
 /** This folder on each host contains the stubs of the Proxmox programs. */
 const labFolder = '/usr/local/lib/proxroll-lab';
 
@@ -113,7 +117,7 @@ const client = `${labFolder}/client`;
 export function listProxmoxPackages(suite: Suite, release: ReleaseName): readonly DebianPackage[] {
   const version = versions[suite][release];
   const series = version.kernel.split('.').slice(0, 2).join('.');
-  const kernelPackage = `proxmox-kernel-${version.kernel}-pve-signed`;
+  const kernelPackage = getKernelPackageName(suite, release);
   return [
     {
       name: 'proxmox-ve',

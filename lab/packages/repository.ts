@@ -157,7 +157,7 @@ ${depends}${conflicts}${more}Description: stand-in for ${spec.name} in the lab
 function formatPostinst(spec: DebianPackage): string {
   const configure =
     spec.configure === undefined ? '' : `if [ "$1" = configure ] && [ -d /run/systemd/system ]; then\n${spec.configure}\nfi\n`;
-  return `${spec.always ?? ''}\n${configure}${formatFailureHook(spec)}${formatLogCommand(spec, 'done')}`;
+  return `${formatHangHook(spec)}${spec.always ?? ''}\n${configure}${formatFailureHook(spec)}${formatLogCommand(spec, 'done')}`;
 }
 
 /** The postinst script of a package fails if the package's name is listed in this file on the host. */
@@ -166,6 +166,16 @@ export const failingPackagesFile = '/etc/proxroll-lab-failing';
 function formatFailureHook({ name }: DebianPackage): string {
   const message = `${name}: the lab makes this script fail`;
   return `if [ "$1" = configure ] && grep -sqx '${name}' ${failingPackagesFile}; then echo '${message}' >&2; exit 1; fi\n`;
+}
+
+/**
+ * The postinst script of the package that this file names hangs before it does anything. It deletes the file first, so it hangs only once,
+ * and a proof can tell that dpkg has reached it.
+ */
+export const hangingPackageFile = '/etc/proxroll-lab-hanging';
+
+function formatHangHook({ name }: DebianPackage): string {
+  return `if [ "$1" = configure ] && grep -sqx '${name}' ${hangingPackageFile}; then rm ${hangingPackageFile}; sleep infinity; fi\n`;
 }
 
 /** Returns a shell command that logs when the package changed. The proofs use this log to verify the order of the nodes. */

@@ -2,11 +2,13 @@
  * In the `unplug-own` proof, the node that runs proxroll loses power three times in one run: during its drain, its upgrade and
  * its reboot.
  */
-import { readFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runAsOperator } from '../operator/terminal.ts';
 import { restoreNodePower, cutNodePower } from '../cluster/faults.ts';
 import { pollUntil } from '../hosts/ssh.ts';
+import { getKernelPackageName } from '../packages/proxmox-packages.ts';
+import { hangingPackageFile } from '../packages/repository.ts';
 import { exists } from '../tools.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { runSuggestedRepair, resumeUntilFinished, startService } from '../operator/resume.ts';
@@ -32,6 +34,9 @@ interface PowerCut {
 
 export async function proveUnplugOwn(plan: FaultProofOptions): Promise<readonly Verdict[]> {
   const fixture = await createClusterFixture(plan);
+  // dpkg stops before the new kernel has an initrd. After a later power cut, the node would boot that kernel and need no reboot.
+  const hangRequest = join(fixture.carrier.host.root, hangingPackageFile);
+  await writeFile(hangRequest, `${getKernelPackageName(fixture.cluster.plan.suite, 'v2')}\n`);
   const startedMs = Date.now();
   await startService(fixture.cluster);
   const pauses: ReportedPause[] = [];
@@ -42,7 +47,7 @@ export async function proveUnplugOwn(plan: FaultProofOptions): Promise<readonly 
   const inDrain = await cutPower(fixture, `in mid-drain, ${moving.join(' and ')} on the way`, 'pve/pve1/drain');
   await resumeUntilEvent(fixture, inDrain, pauses, matchStepStarted('pve/pve1/upgrade'));
 
-  await waitForDpkgProgress(fixture);
+  await pollUntil('dpkg to reach the new kernel on pve1', 60_000, async () => ((await exists(hangRequest)) ? undefined : true));
   const inUpgrade = await cutPower(fixture, 'in mid-upgrade, dpkg at work', 'pve/pve1/upgrade');
   await resumeUntilEvent(fixture, inUpgrade, pauses, matchStepStarted('pve/pve1/reboot'));
 
@@ -96,6 +101,10 @@ async function resumeUntilEvent(
       (noted) => match(noted) || noted.type === 'run.paused' || noted.type === 'run.finished',
       passed,
     );
+    if (event.type === 'run.finished') {
+      await gatherAndPrintEvidence(fixture, fixture.beganMs);
+      throw new Error(`the run finished before the next power cut; the last one was ${cut.when}`);
+    }
     if (event.type !== 'run.paused') return;
     if (repairs === 4) throw new Error(`the run pauses again and again: ${event.what}`);
     passed = seq + 1;
@@ -111,20 +120,6 @@ async function resumeUntilEvent(
     await repair(fixture, event);
     await runAsOperator(fixture.cluster, 'systemctl start proxroll.service');
   }
-}
-
-/**
- * Waits until dpkg has configured some packages but not all. It reads the log directly from the disk, because dpkg finishes
- * within two seconds.
- */
-async function waitForDpkgProgress({ carrier }: ClusterFixture): Promise<void> {
-  const log = join(carrier.host.root, 'var/log/proxroll-lab/packages.log');
-  await pollUntil(
-    'dpkg at work on pve1',
-    60_000,
-    async () => ((await exists(log)) && (await readFile(log, 'utf8')).includes(' done\n') ? true : undefined),
-    20,
-  );
 }
 
 /** Runs the suggested command after a lost guest or an interrupted upgrade. Any other pause only needs a resume. */
