@@ -17,6 +17,7 @@ import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { readStorageDependencies } from '../../pve/discovery/dependencies.ts';
+import { shutdownGracePeriodMs } from '../../pve/migration/guest-operation.ts';
 import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
@@ -45,9 +46,6 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
   return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
 }
 
-/** The maximum time to wait for a guest that shuts down slowly. The wait is limited because the other guests are already down. */
-const maxShutdownWaitMs = 10 * 60_000;
-
 /** Returns the time since the guest was last asked to shut down. The step itself may be much older, if the run has paused during it. */
 function getShutdownElapsedMs(change: TemporaryChange, context: RunContext): number {
   return context.runtime.ports.clock.now() - (context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0);
@@ -67,18 +65,20 @@ function hasShutdownFailed(shutdown: GuestShutdown): shutdown is FailedGuestShut
 
 /** `qm` and `pct` stop waiting at their timeout, but the guest may still be shutting down. */
 function isWorthWaitingFor({ job, change }: FailedGuestShutdown, context: RunContext): boolean {
-  return !didCommandFailBeforeTouchingGuest(job.log) && change !== undefined && getShutdownElapsedMs(change, context) < maxShutdownWaitMs;
+  return (
+    !didCommandFailBeforeTouchingGuest(job.log) && change !== undefined && getShutdownElapsedMs(change, context) < shutdownGracePeriodMs
+  );
 }
 
 /**
- * Records whether the guest may still shut down. The request is dated at most `maxShutdownWaitMs` back, because a longer gap means that the
+ * Records whether the guest may still shut down. The request is dated at most `shutdownGracePeriodMs` back, because a longer gap means that the
  * wall clock jumped forward. The guest's uptime would then suggest that it has restarted since the request.
  */
 async function recordFailedShutdown({ job, change }: FailedGuestShutdown, context: RunContext): Promise<void> {
   if (change === undefined) return;
   if (didCommandFailBeforeTouchingGuest(job.log))
     return context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
-  const askedAtMs = context.runtime.ports.clock.now() - Math.min(getShutdownElapsedMs(change, context), maxShutdownWaitMs);
+  const askedAtMs = context.runtime.ports.clock.now() - Math.min(getShutdownElapsedMs(change, context), shutdownGracePeriodMs);
   await context.record({ type: 'loan.taken', loan: { ...change, askedAtMs } });
 }
 
