@@ -25,13 +25,19 @@ export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, clu
 /**
  * Checks whether the node has just booted and is starting its guests, while one of them may serve storage. Stopping the server at that
  * moment would leave the guests that start after it without their disks.
+ *
+ * @returns A description of what is starting, or `undefined` if there is nothing to wait for.
  */
-export async function mayStorageConsumersStillStart(node: string, guests: readonly GuestFacts[], context: RunContext): Promise<boolean> {
+export async function detectStartingStorageConsumers(
+  node: string,
+  guests: readonly GuestFacts[],
+  context: RunContext,
+): Promise<string | undefined> {
   const { serverLocations = [] } = context.getClusterState();
   const mayServeStorage = ({ vmid }: GuestFacts) =>
     findStorageServerGuest(vmid, context) !== undefined || serverLocations.some(({ stoppedVmids }) => stoppedVmids?.includes(vmid));
-  if (!guests.some((guest) => guest.node === node && mayServeStorage(guest))) return false;
-  return (await detectStartingGuests(node, guests, context)) !== undefined;
+  if (!guests.some((guest) => guest.node === node && mayServeStorage(guest))) return undefined;
+  return detectStartingGuests(node, guests, context);
 }
 
 /**

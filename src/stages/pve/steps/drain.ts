@@ -33,7 +33,7 @@ import {
   tryEvacuateGuest,
 } from '../migration/drain-dispatch.ts';
 import { checkPendingShutdowns, handleDrainMoveSuccess, handleDrainMoveFailure } from '../migration/drain-results.ts';
-import { mayStorageConsumersStillStart, pollStorageGuestShutdown } from '../migration/storage-server-shutdown.ts';
+import { detectStartingStorageConsumers, pollStorageGuestShutdown } from '../migration/storage-server-shutdown.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
@@ -222,9 +222,9 @@ async function dispatchDrainMoves(
   for (const { guest, to } of capacityMoves)
     if (freeSlots > 0 && (await tryStartMoveToFreeCapacity(guest, to, cluster, drain))) freeSlots--;
   const waitsForCapacity = capacityMoves.length > 0 || activeMoves.some((move) => move.from !== node && move.to !== node);
-  const waitsForAutostart = waiting.length > 0 && (await mayStorageConsumersStillStart(node, guests, context));
+  const autostart = waiting.length > 0 ? await detectStartingStorageConsumers(node, guests, context) : undefined;
   const ready =
-    waitsForCapacity || waitsForAutostart
+    waitsForCapacity || autostart !== undefined
       ? []
       : waiting.filter((guest) => isGuestReadyToEvacuate(guest, remaining, cluster, context.runtime.config));
   for (const guest of sortGuestsByMemoryDescending(ready))
@@ -234,7 +234,7 @@ async function dispatchDrainMoves(
     remaining.length === 0 && activeMoves.length === 0 && haMoves !== undefined ? haMoves : formatRemainingGuests(node, remaining),
     ...remaining.flatMap((guest) => (isShuttingDown(guest, drain) ? [`${formatGuestTitle(guest)} may still be shutting down`] : [])),
     ...[...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
-    ...(pendingMaintenance === undefined ? [] : [pendingMaintenance]),
+    ...[pendingMaintenance, autostart].filter((reason) => reason !== undefined),
   ].join('; ');
   const haNode = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.nodes[node] : undefined;
   await checkForStall(seen, remaining, guests, activeMoves, drain);
@@ -243,6 +243,7 @@ async function dispatchDrainMoves(
     seen,
     progress: [
       remaining.map((guest) => [guest.vmid, guest.lock, isShuttingDown(guest, drain)]),
+      autostart !== undefined,
       [...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
       remaining.length === 0 && activeMoves.length === 0 && listActiveHaMoves(node, observed).map(({ sid, state }) => [sid, state]),
       pendingMaintenance !== undefined && [haNode?.state, haNode?.lrmMode],
