@@ -11,6 +11,7 @@ import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { findNodeSkipReason } from '../plan/plan.ts';
+import type { RunState } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 
@@ -25,15 +26,22 @@ export async function runParallelStepGroup(
   context: RunContext,
   replan = false,
 ): Promise<void> {
-  const { waves, steps: states } = context.state();
-  // The unfinished steps of a node are dropped when its turn ends, but they stay listed in their group.
-  const previous = waves.find(({ wave }) => wave === name)?.steps.filter(({ id }) => states.has(id));
+  const state = context.state();
+  const previous = findJournaledGroupSteps(state, name);
   if (previous !== undefined && !replan) return executeStepsConcurrently(previous, context);
   const steps = plan();
   // Even an empty plan is journaled if it replaces unfinished steps, which would otherwise seem to be running forever.
-  const hasUnfinishedSteps = previous?.some(({ id }) => states.get(id)?.status !== 'done') === true;
+  const hasUnfinishedSteps = previous?.some(({ id }) => state.steps.get(id)?.status !== 'done') === true;
   if (steps.length > 0 || hasUnfinishedSteps) await context.record({ type: 'steps.planned', wave: name, steps });
   await executeStepsConcurrently(steps, context);
+}
+
+/**
+ * Returns the steps of a group that can still be executed, or `undefined` if the group was never planned. The unfinished steps of a node
+ * are dropped when its turn ends, but they stay listed in their group.
+ */
+export function findJournaledGroupSteps({ waves, steps }: RunState, name: ParallelStepGroupId): readonly Step[] | undefined {
+  return waves.find(({ wave }) => wave === name)?.steps.filter(({ id }) => steps.has(id));
 }
 
 /** Executes the steps in parallel. If any step fails, the first error is thrown after all steps have ended. */
