@@ -4,6 +4,7 @@ import type { WorldEvent } from '../../../sim/world/events.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { listBrokenInvariants } from '../../../sim/invariants/index.ts';
+import { checkStorageStaysAvailable } from '../../../sim/invariants/storage.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { fiveNodeWorld, threeNodeWorld } from '../../../sim/world/presets.ts';
 import { createTestWorld } from '../test-world.ts';
@@ -212,6 +213,34 @@ test('does not treat a run as late when the clock is set back during a pause', (
   const resumed: JournalEvent = { type: 'run.resumed', node: 'pve1', bootId: 'b', version: '0' };
   const journal = [began, paused, resumed, planned('upgrade')];
   assert.deepEqual(listBrokenInvariants(history({ journal, hours: { 2: 1, 3: 1 }, ahead: { 1: 30 } })), []);
+});
+
+test('lets a consumer lose a slow storage server only after a wait of ten minutes that the journal records', () => {
+  const spec: WorldSpec = {
+    ...threeNodeWorld,
+    storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
+    guests: { 101: { name: 'nas', on: 'pve1', storage: 'local' }, 102: { name: 'db', on: 'pve2', storage: 'tank', status: 'stopped' } },
+  };
+  const server = { vmid: 101, title: 'vm 101' };
+  const events: readonly WorldEvent[] = [
+    { type: 'guest.runs', vmid: 102, title: 'vm 102', node: 'pve2', how: 'started' },
+    { type: 'guest.stopped', ...server, node: 'pve1', cause: 'shutdown', why: 'it was asked to shut down' },
+  ];
+  const request: JournalEvent = { type: 'guest.leaving', ...server, kind: 'qemu', from: 'pve1', to: 'pve1', how: 'shutdown' };
+  const timeout: JournalEvent = {
+    type: 'loan.taken',
+    loan: { kind: 'guest-stopped', ...server, guest: 'qemu', home: 'pve1', askedAtMs: 0 },
+  };
+  // The server stops one minute after the consumer has started.
+  const findViolation = (consumerStartMin: number, journal: readonly JournalEvent[]) => {
+    const run = history({ spec, events, journal });
+    const facts = run.facts.map((fact, index) => ({ ...fact, atMs: fact.atMs + (consumerStartMin + index) * 60_000 }));
+    return checkStorageStaysAvailable({ ...run, facts });
+  };
+  const violation = 'vm 102 lost access to storage when vm 101 went down';
+  assert.equal(findViolation(10, [request, timeout]), undefined);
+  assert.equal(findViolation(9, [request, timeout]), violation);
+  assert.equal(findViolation(10, [request]), violation);
 });
 
 test('a healthy run violates no invariant', () => {
