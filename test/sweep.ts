@@ -114,7 +114,7 @@ export async function runSweepCli(args: readonly string[]): Promise<0 | 1> {
   const runs = all.reduce((sum, { places }) => sum + places, 0);
   if (options.at !== undefined && runs === 0)
     throw new ToolUsageError(
-      `there is no place ${options.at} to strike at: the run makes fewer calls or writes, or has nothing there that the fault harms; without --at all places are struck\n`,
+      `there is no injection point ${options.at}: the run makes fewer calls or writes; without --at, every point is tested\n`,
     );
   const failed = all.reduce((sum, { wrong }) => sum + wrong, 0);
   process.stdout.write(`${runs} runs, ${failed} wrong, ${((performance.now() - startedMs) / 1000).toFixed(1)} s\n`);
@@ -134,22 +134,25 @@ function formatSummary({ name, places, wrong, seconds, pauses }: ScenarioSummary
 
 /** Runs the injection points of this share, prints the failures, and passes each scenario's results to `report`. */
 async function sweepAll(options: SweepOptions, report: (part: ScenarioSummary) => unknown): Promise<void> {
-  const known = options.everyCall || options.at !== undefined ? undefined : new Set<string>();
+  const known = options.everyCall ? undefined : new Set<string>();
   let nextIndex = 0;
   for (const name of options.names) {
     const beganMs = performance.now();
     const places = (await selectTargets(readSweepScenario(name), known, options)).filter(() => isInWorkShare(nextIndex++, options.share));
     const pauses: Record<string, number> = {};
     let wrong = 0;
+    let runs = 0;
     for (const place of places) {
       const result = await runWithFaultAt(place);
+      if (options.at !== undefined && result.count === 0) continue;
+      runs++;
       for (const text of result.rehearsal.earlierEndings.map(formatScenarioEnding)) pauses[text] = (pauses[text] ?? 0) + 1;
       if (options.at !== undefined && places.length === 1) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
       if (result.wrong.length === 0) continue;
       wrong++;
       process.stdout.write(`${formatSweepFailure(place, result)}\n`);
     }
-    report({ name, places: places.length, wrong, seconds: (performance.now() - beganMs) / 1000, pauses });
+    report({ name, places: runs, wrong, seconds: (performance.now() - beganMs) / 1000, pauses });
   }
 }
 
@@ -158,10 +161,12 @@ async function selectTargets(
   known: Set<string> | undefined,
   { faults = sweepFaults.map(({ title }) => title), at, sample, seed }: SweepOptions,
 ): Promise<readonly FaultInjectionTarget[]> {
+  // The point is not looked up, because the operator's restarts can add calls and writes that a run without a fault does not make.
+  if (at !== undefined) return sweepFaults.filter(({ title }) => faults.includes(title)).map((fault) => ({ ...swept, fault, count: at }));
   if (sample !== undefined && known !== undefined && hasGoldenLog(swept))
     return sampleFaultTimesFromLog(swept, known, { size: sample, seed, faults });
   const places = await listFaultInjectionPoints(swept, known);
-  const selected = places.filter(({ fault, count }) => faults.includes(fault.title) && (at === undefined || at === count));
+  const selected = places.filter(({ fault }) => faults.includes(fault.title));
   return sample === undefined ? selected : sampleEvenly(selected, sample, seed);
 }
 

@@ -28,7 +28,7 @@ const refused: readonly (readonly [tool: keyof typeof tools, words: readonly str
   ['sweep', ['every-node-reboots', '--share', 'half'], /^--share takes I\/N, with I from 1 to N\nusage: /],
   ['sweep', ['every-node-reboots', '--at', 'abc'], /^--at: it must be a whole number from 1 on\nusage: /],
   ['sweep', ['every-node-reboots', '--sample', 'abc'], /^--sample: it must be a whole number from 1 on\nusage: /],
-  ['sweep', ['every-node-reboots', '--fault', 'refused', '--at', '99999'], /^there is no place 99999 to strike at: .*\n$/],
+  ['sweep', ['every-node-reboots', '--fault', 'refused', '--at', '99999'], /^there is no injection point 99999: .*\n$/],
   ['seeds', ['--onyl', '12'], /^Unknown option '--onyl'.*\nusage: npm run seeds/],
   ['seeds', ['--only', '12', '--save', 'package.json'], /^seed 12 is not written to package\.json: it is there already; .*\n$/],
   ['seeds', ['--only', '12', '--save', 'no-such-folder/x.yaml'], /^seed 12 is not written to .*: its folder does not exist; .*\n$/],
