@@ -126,6 +126,16 @@ test('finds a bug that appears only after a crash, with a command that reproduce
   assert.match(formatSweepCommand(place), /^npm run sweep -- settled-three-nodes --fault 'killed before, back later' --at \d+$/);
 });
 
+test('frees a disk that fills up after the last attempt, even if the scenario resumes the run again before the repair', async () => {
+  const swept = readSweepScenario('run-goes-on-in-the-next-window');
+  const fault = sweepFaults.find(({ title }) => title === 'disk full');
+  assert.ok(fault);
+  // The second window opens after ten hours, and the scenario then resumes the run twice.
+  const { rehearsal, wrong } = await runWithFaultAt({ ...swept, fault, fromMs: 10 * 3_600_000 });
+  assert.deepEqual(wrong, []);
+  assert.equal(rehearsal.earlierEndings.filter(({ kind }) => kind === 'failed').length, 2);
+});
+
 test('patches a guest even if any one connection is refused', async () => {
   const places = await listFaultInjectionPoints(readSweepScenario('update-command-fails'), new Set());
   const refusals = places.filter(({ fault }) => fault.title === 'refused');

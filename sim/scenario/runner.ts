@@ -109,7 +109,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   let isTimerNext = false;
   let resumeAttempts = 0;
   let hasGivenUp = false;
-  let hasFailed = false;
+  let lateFailure: 'none' | 'pending' | 'repaired' = 'none';
   /** True if the last process exited for a reboot of its own node that has not happened yet. */
   let away = false;
   const printAgentLine = (line: string): void => print('agent', line);
@@ -201,10 +201,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     isOver: (ending) => {
       if (ending.kind === 'finished' || ending.kind === 'abandoned') return true;
       // The operator also repairs one failure that happens after all attempts are used up, in a process that the scenario
-      // itself started.
-      const isNew = hasGivenUp && !hasFailed && ending.kind === 'failed';
-      if (options.resumePolicy !== undefined && (resumeAttempts < options.resumePolicy.times || isNew)) {
-        if (isNew) hasFailed = true;
+      // itself started. Until that repair, any further process of the scenario may fail for the same reason.
+      const isLateFailure = ending.kind === 'failed' && (lateFailure === 'pending' || (lateFailure === 'none' && hasGivenUp));
+      if (options.resumePolicy !== undefined && (resumeAttempts < options.resumePolicy.times || isLateFailure)) {
+        if (isLateFailure) lateFailure = 'pending';
         hasGivenUp = false;
         earlierEndings.push(ending);
         startAgain(options.resumePolicy, ending);
@@ -227,6 +227,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         // Only the operator's own attempts count, because a fault may also restart the service.
         if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
         policy.repair?.(context, ending);
+        if (lateFailure === 'pending') lateFailure = 'repaired';
         if (drainedNode === undefined) agent.start();
         else injectFault(context, operatorFaults.acts({ kind: 'undrains', node: drainedNode, ids: differences }));
       }
