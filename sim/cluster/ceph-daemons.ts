@@ -180,6 +180,7 @@ export class SimCephDaemons {
       wasOutdated: daemon.isOutdated,
       ...(unsafe === undefined ? {} : { unsafe }),
     };
+    if (change !== 'started') this.#world.log.recordCommand({ action: 'ceph-stop', machine: daemon.node.name, daemon: details.daemon });
     this.#world.log.record({ type: 'ceph.daemon', node: daemon.node.name, ...details });
   }
 }

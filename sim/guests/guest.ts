@@ -1,4 +1,5 @@
 /** One simulated VM or container: its location, its run state and its configuration file. */
+import type { GuestCommand } from '../world/events.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
@@ -159,6 +160,11 @@ export class SimGuest {
 
   get title(): string {
     return `${this.kind === 'qemu' ? 'vm' : 'ct'} ${this.vmid}`;
+  }
+
+  /** Describes the guest for the log of commands. */
+  get commandTarget(): Pick<GuestCommand, 'machine' | 'vmid' | 'node' | 'wasUp'> {
+    return { machine: `${this.title} (${this.name})`, vmid: this.vmid, node: this.node, wasUp: this.up };
   }
 
   get sid(): string {

@@ -5,9 +5,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import { findUnapprovedChange } from './approved-plan.ts';
 import type { RunHistory } from './history.ts';
 
-export function checkAdmittedBeforeChanges({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
+export function checkAdmittedBeforeChanges(history: RunHistory): string | undefined {
+  return findStepBeforeAdmission(history) ?? findUnapprovedChange(history);
+}
+
+function findStepBeforeAdmission({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
   // Admission does not apply to steps outside a run.
   if (!onDisk.text.includes('"type":"run.began"')) return undefined;
   const holdText = world.spec.nodes[onDisk.by]?.files?.[clusterHoldPath];

@@ -1,15 +1,14 @@
 /**
- * Checks time limits: every step ends or pauses by its deadline, and no turn starts outside a maintenance window or after the
- * run's deadline.
+ * Checks time limits: every step ends or pauses by its deadline, and no turn starts after the run's deadline, and neither a turn nor a
+ * disruption begins outside the maintenance windows.
  */
-import { configSchema } from '../../src/config/schema.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
 import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step.ts';
 import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
-import { getConfiguredWindowStatus } from '../../src/engine/safety/time-left.ts';
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
-import type { RunHistory } from './history.ts';
+import { getConfigAt, type RunHistory } from './history.ts';
+import { findDisruptionOutsideWindows, isOutsideWindows } from './windows.ts';
 
 /** A step checks its deadline only between polls, and each query of the last poll can run into its own timeout. */
 const slackMs = 15 * 60_000;
@@ -18,7 +17,7 @@ const slackMs = 15 * 60_000;
 const maxResyncMs = 6 * 3_600_000;
 
 export function checkDeadlinesMet(history: RunHistory): string | undefined {
-  return findOverlongStep(history) ?? findLateStart(history);
+  return findOverlongStep(history) ?? findLateStart(history) ?? findDisruptionOutsideWindows(history);
 }
 
 /** Returns the extra time that a step may wait for the guests' startup delays and for the recovery of storage. */
@@ -33,7 +32,7 @@ function getStartupDelaysMs({ guests, spec, ceph, beganMs, log }: RunHistory['wo
   return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + resyncMs + ceph.rebalancesUntilMs - beganMs);
 }
 
-function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, world }: RunHistory): string | undefined {
+function findOverlongStep({ facts, journal, config, endMs, stuck, processes, world }: RunHistory): string | undefined {
   const steps = new Map<StepId, Step>();
   const open = new Map<StepId, number>();
   const atPause = new Set<StepId>();
@@ -60,7 +59,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
     for (const step of present) open.delete(step);
     return what;
   };
-  const processStartsMs = [...startsMs];
+  const processStartsMs = processes.map(({ atMs }) => atMs);
   for (const { atMs, event } of journal) {
     // A new process is not in any step until it has acquired the lock and resumed the run.
     for (; processStartsMs[0] !== undefined && processStartsMs[0] <= atMs; processStartsMs.shift())
@@ -121,7 +120,8 @@ function isRevertedBy(step: Step, back: Step): boolean {
   return back.kind === 'return' && vmid !== undefined && back.vmids?.includes(vmid) === true;
 }
 
-function findLateStart({ journal, config: initialConfig, configEdits }: RunHistory): string | undefined {
+function findLateStart(history: RunHistory): string | undefined {
+  const { journal } = history;
   const began = journal.find(({ event }) => event.type === 'run.began');
   // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
   if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
@@ -129,7 +129,7 @@ function findLateStart({ journal, config: initialConfig, configEdits }: RunHisto
   // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
   let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];
-  for (const [index, { atMs, wallMs, event }] of journal.entries()) {
+  for (const { atMs, wallMs, event } of journal) {
     // A process that could not resume the run logs a second pause.
     if (event.type === 'run.paused' && Number.isNaN(pausedSinceMs)) pausedSinceMs = atMs;
     if (event.type === 'run.resumed' && !Number.isNaN(pausedSinceMs))
@@ -138,9 +138,8 @@ function findLateStart({ journal, config: initialConfig, configEdits }: RunHisto
     aheadMs = wallMs - atMs;
     if (event.type !== 'steps.planned' || !event.wave.startsWith('before:')) continue;
     const node = event.wave.slice('before:'.length);
-    const edit = configEdits.filter(({ journalLength }) => journalLength <= index).at(-1);
-    const config = edit === undefined ? initialConfig : configSchema.parse(edit.config);
-    if (getConfiguredWindowStatus(config, wallMs).kind === 'closed') return `${node} was started outside the maintenance windows`;
+    const config = getConfigAt(history, atMs);
+    if (isOutsideWindows(history, atMs)) return `${node} was started outside the maintenance windows`;
     const lateMs = atMs - beganMs - pausedMs - setBackMs - config.deadlines.run * 60_000;
     if (lateMs > 0) return `${node} was started ${formatDuration(lateMs)} after the run's deadline`;
   }

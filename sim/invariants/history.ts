@@ -1,5 +1,5 @@
 /** The input of every invariant: the world's event log, the run's journal and the final state of the world. */
-import type { Config } from '../../src/config/schema.ts';
+import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
@@ -16,25 +16,37 @@ export interface RunHistory {
   /** The simulated time at which the run ended. `stuck` is true if it ended by hitting the time limit. */
   readonly endMs: number;
   readonly stuck: boolean;
-  /** The simulated time of each start of the agent. */
-  readonly startsMs: readonly number[];
-  /** Whether the timer starts the runs, and which plans an operator has approved for it. */
-  readonly admission: { readonly isTimer: boolean; readonly approvals: readonly StoredApprovalRecord[] };
+  /** Each start of the agent. */
+  readonly processes: readonly AgentProcessStart[];
+  /** What an operator asked of the run, from the moment when the request was on disk. */
+  readonly requests: readonly OperatorRequest[];
+  /**
+   * Whether the timer starts the runs, and which plans an operator has approved. `isConfirmed` means that the operator started the run with
+   * the plan that was shown.
+   */
+  readonly admission: { readonly isTimer: boolean; readonly isConfirmed: boolean; readonly approvals: readonly StoredApprovalRecord[] };
   /** The state of the world each time the run reported a node as drained. */
   readonly handovers: readonly NodeHandover[];
   /** The configuration at the start. */
   readonly config: Config;
-  readonly configEdits: readonly ConfigEdit[];
   /** Everything that was printed or written to the state folder. */
   readonly printed: string;
   /** The journals on the disk of the agent's node, together with that node's name. */
   readonly onDisk: { readonly by: string; readonly text: string };
 }
 
-export interface ConfigEdit {
-  /** The number of journal entries before the operator saved this configuration. */
-  readonly journalLength: number;
+export interface AgentProcessStart {
+  readonly atMs: number;
+  /** True if the timer started the process although a run may have been unfinished. */
+  readonly isStartedByTimer: boolean;
+  /** The configuration file as the process read it. */
   readonly config: Readonly<Record<string, unknown>>;
+}
+
+export interface OperatorRequest {
+  readonly atMs: number;
+  /** `resume` withdraws the request before it. */
+  readonly kind: 'pause' | 'pause-between' | 'cancel' | 'resume';
 }
 
 export interface NodeHandover {
@@ -66,6 +78,12 @@ export interface TimedJournalEvent {
   /** The node whose agent wrote the entry. */
   readonly by: string;
   readonly event: RunEvent;
+}
+
+/** Returns the configuration that was in effect at a time. An edit takes effect with the next process. */
+export function getConfigAt({ processes, config }: Pick<RunHistory, 'processes' | 'config'>, atMs: number): Config {
+  const raw = processes.filter((process) => process.atMs <= atMs).at(-1)?.config;
+  return raw === undefined ? config : configSchema.parse(raw);
 }
 
 /** Calls `check` for each event of one type and returns the first violation that it reports. */

@@ -35,6 +35,9 @@ import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
 import { checkNoSilenceLeft } from './silences.ts';
 import { checkNoMoveToOlderRelease } from './releases.ts';
 import { checkDrainedNodeSafe } from './drain.ts';
+import { checkRequestsObeyed } from './requests.ts';
+import { checkStoppedGuestsPlanned } from './approved-plan.ts';
+import { checkBlockingAlertsRespected } from './alerts.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -52,7 +55,7 @@ export const invariants: readonly Invariant[] = [
   { number: 6, name: 'no node is rebooted twice', findViolation: checkNodesRebootedOnce },
   { number: 7, name: 'temporary changes are reverted', findViolation: checkTemporaryChangesReverted },
   { number: 8, name: 'machines reported as patched are patched', findViolation: checkReportedNodesPatched },
-  { number: 9, name: 'every deadline is kept', findViolation: checkDeadlinesMet },
+  { number: 9, name: 'every deadline and maintenance window is kept', findViolation: checkDeadlinesMet },
   { number: 10, name: 'no secret is printed', findViolation: checkNoSecretsPrinted },
   { number: 11, name: 'the configuration is respected', findViolation: checkConfigRespected },
   { number: 12, name: 'the final report lists everything that is down', findViolation: checkOutagesReported },
@@ -78,6 +81,9 @@ export const invariants: readonly Invariant[] = [
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
   { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
   { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
+  { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },
+  { number: 36, name: 'an approved plan names every guest that the run stops', findViolation: checkStoppedGuestsPlanned },
+  { number: 37, name: 'no node is disrupted while a blocking alert fires', findViolation: checkBlockingAlertsRespected },
 ];
 
 /** Returns one line for each invariant that was broken. */

@@ -42,7 +42,9 @@ async function approveAndChooseTrigger(
   const digest = await savePlanByDigest(store, plan);
   if (approved === 'shown') {
     log(`plan ${digest} is shown and approved`);
-    return kind === 'timer' ? { kind } : { kind, plan: digest };
+    if (kind === 'timer') return { kind };
+    processContext.onApproval?.(plan);
+    return { kind, plan: digest };
   }
   processContext.onApproval?.(plan);
   await saveApproval(store, { digest, atMs: clock.now() });

@@ -12,7 +12,14 @@ import { CallFaultInjector } from '../runtime/call-faults.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import type { OperatorAction } from '../faults/fault.ts';
 import { listBrokenInvariants } from '../invariants/index.ts';
-import type { ConfigEdit, NodeHandover, StoredApprovalRecord, RunHistory, TimedJournalEvent } from '../invariants/history.ts';
+import type {
+  AgentProcessStart,
+  OperatorRequest,
+  NodeHandover,
+  StoredApprovalRecord,
+  RunHistory,
+  TimedJournalEvent,
+} from '../invariants/history.ts';
 import { getStepCausingEvent } from '../invariants/journal.ts';
 import { SeededRandom } from '../runtime/random.ts';
 import type { ScenarioAction, Scenario } from './scenario.ts';
@@ -42,7 +49,7 @@ export interface AgentProcessContext {
   readonly isStartedByTimer?: boolean;
   /** The ids that the operator passes with `--accept`. */
   readonly accept?: readonly string[];
-  /** Called with each plan that is approved for the timer. */
+  /** Called with each plan that is approved for the timer, or that an operator confirms for their own run. */
   readonly onApproval?: (plan: Plan) => void;
   /** Logs a line that belongs to no run, such as the reason why none was started. */
   readonly say: (line: string) => void;
@@ -90,9 +97,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     maintenance: [...world.ha.nodes.values()].filter(({ requested }) => requested).map(({ name }) => name),
     noout: [...world.ceph.nooutHosts],
   };
-  const startsMs: number[] = [];
+  const processes: AgentProcessStart[] = [];
   const handovers: NodeHandover[] = [];
-  const configEdits: ConfigEdit[] = [];
+  const requests: OperatorRequest[] = [];
+  const recordRequest = (kind: OperatorRequest['kind']): void => void requests.push({ kind, atMs: clock.now() });
   const approvals: StoredApprovalRecord[] = [];
   const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
   const calls = new CallFaultInjector();
@@ -127,17 +135,25 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     switch (action.kind) {
       case 'pauses':
       case 'pauses-after-node':
-      case 'stops':
+      case 'stops': {
+        const request = controlRequestByAction[action.kind];
         // If the disk is full, the request cannot be written and the operator sees the error.
-        void sendControlRequest(agent.disk.open(), controlRequestByAction[action.kind]).catch(logRequestError);
+        void sendControlRequest(agent.disk.open(), request).then(
+          () => recordRequest(request === 'stop' ? 'cancel' : request),
+          logRequestError,
+        );
         return;
+      }
       case 'terminates':
         stop.abort();
         return;
       case 'resumes':
       case 'abandons': {
         const store = agent.disk.open();
-        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(start, logRequestError);
+        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(() => {
+          recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
+          start();
+        }, logRequestError);
         return;
       }
       case 'undrains':
@@ -155,7 +171,6 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return;
       case 'edits-config':
         config = action.config;
-        configEdits.push({ journalLength: journal.length, config });
         return;
       case 'starts-another':
         startAnother(action.node);
@@ -177,7 +192,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (journal.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
       stop = new AbortController();
       away = false;
-      startsMs.push(clock.now());
+      processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, config });
       const { only, approved, trigger, drain } = scenario;
       const processContext: AgentProcessContext = {
         config,
@@ -323,11 +338,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     finished: ending.kind === 'finished',
     endMs: clock.now(),
     stuck: ending.kind === 'stuck',
-    startsMs,
+    processes,
+    requests,
     handovers,
-    admission: { isTimer: scenario.trigger === 'timer', approvals },
+    admission: {
+      isTimer: scenario.trigger === 'timer',
+      isConfirmed: scenario.approved === 'shown' && scenario.trigger !== 'timer',
+      approvals,
+    },
     config: configSchema.parse(scenario.config),
-    configEdits,
     onDisk: {
       by: scenario.ownNode,
       text: [...agent.disk.files].flatMap(([path, text]) => (path.endsWith('/journal.jsonl') ? [text] : [])).join(''),

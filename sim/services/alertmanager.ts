@@ -72,6 +72,7 @@ export class SimAlertmanager {
 
   setFiring(alertname: string, instance: string, isFiring: boolean): void {
     const title = `${alertname} (${instance})`;
+    if (isFiring !== this.#alerts.has(title)) this.world.log.record({ type: 'alert', name: alertname, instance, isFiring });
     if (!isFiring) this.#alerts.delete(title);
     else if (!this.#alerts.has(title))
       this.#alerts.set(title, { labels: { alertname, instance }, startsAtMs: this.world.timers.now(), isNotified: false });

@@ -184,7 +184,10 @@ export class SimUnifiController {
     if (device === undefined || device.spec.withoutSsh === true || !this.#hasUplink(device.mac)) return undefined;
     const line = argv.join(' ');
     const upS = (this.world.timers.now() - (device.starts.at(-1)?.atMs ?? 0)) / 1000;
-    if (line === 'reboot') this.#restart(device, undefined);
+    if (line === 'reboot') {
+      this.world.log.recordCommand({ action: 'device-restart', machine: device.name });
+      this.#restart(device, undefined);
+    }
     const isKnown = line === 'reboot' || line === 'cat /proc/uptime';
     return {
       exitCode: isKnown ? 0 : 127,
@@ -241,6 +244,7 @@ export class SimUnifiController {
   #handleCommand(device: SimUnifiDevice | undefined, what: 'restart' | 'upgrade'): HttpResponse | HttpFault {
     if (device === undefined) return jsonResponse(404, { error: { code: 404, message: 'Not Found' } });
     device.orders++;
+    this.world.log.recordCommand({ action: 'device-restart', machine: device.name });
     const isLost = device.orders <= (device.spec.losesOrders ?? 0);
     const isIgnored = device.orders <= (device.spec.ignoresOrders ?? 0);
     const { newer } = device.spec;

@@ -87,6 +87,8 @@ export type WorldEvent =
   | { readonly type: 'hook.ended'; readonly environment: Readonly<Record<string, string>>; readonly succeeded: boolean }
   /** Alertmanager sends a notification about an alert. */
   | { readonly type: 'alert.notified'; readonly alert: string }
+  /** An alert starts or stops firing, whether or not it is silenced. */
+  | { readonly type: 'alert'; readonly name: string; readonly instance: string; readonly isFiring: boolean }
   /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
@@ -141,8 +143,28 @@ export interface WorldLogEntry {
   readonly event: WorldEvent;
 }
 
+/**
+ * A command that disrupts a machine, or begins the work on it. Faults and operators change the world directly, so every command comes from
+ * proxroll. `machine` is the name that a plan uses, such as `pve2` or `ct 201 (app)`.
+ */
+export type WorldCommand =
+  | { readonly action: 'upgrade' | 'update-command' | 'reboot' | 'maintenance-on' | 'device-restart'; readonly machine: string }
+  | { readonly action: 'ceph-stop'; readonly machine: string; readonly daemon: string }
+  | GuestCommand;
+
+/** `node` is where the guest is when the command arrives, and `wasUp` says whether it is running there. */
+export type GuestCommand = { readonly machine: string; readonly vmid: number; readonly node: string; readonly wasUp: boolean } & (
+  | { readonly action: 'shutdown' | 'restart' | 'snapshot' | 'rollback' }
+  | { readonly action: 'migrate'; readonly to: string }
+);
+
+/** `at` is the number of log entries before the command arrived. */
+export type TimedWorldCommand = WorldCommand & { readonly atMs: number; readonly at: number };
+
 export class WorldLog {
   readonly entries: WorldLogEntry[] = [];
+  /** An effect may follow its command by minutes, so the rules about when a disruption may begin read this list. */
+  readonly commands: TimedWorldCommand[] = [];
   readonly #listeners = new Set<(fact: WorldLogEntry) => void>();
   readonly #timers: SimTimers;
 
@@ -158,6 +180,10 @@ export class WorldLog {
   listen(listener: (fact: WorldLogEntry) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  recordCommand(command: WorldCommand): void {
+    this.commands.push({ ...command, atMs: this.#timers.now(), at: this.entries.length });
   }
 
   record(event: WorldEvent): void {
@@ -239,6 +265,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: 'hook', text: event.type === 'hook.started' ? 'starts' : 'ends', isPrinted: false };
     case 'alert.notified':
       return { subject: 'alerts', text: `Alertmanager sends ${event.alert}`, isPrinted: true };
+    case 'alert':
+      return { subject: 'alerts', text: `${event.name} (${event.instance}) ${event.isFiring ? 'fires' : 'is resolved'}`, isPrinted: false };
     case 'machine':
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'update-command':

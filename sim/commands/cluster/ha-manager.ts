@@ -34,13 +34,16 @@ async function runCrmCommand(process: SimProcess, [what, ...rest]: readonly stri
     const [verb, name = ''] = rest;
     if (world.findNode(name) === undefined) return process.fail(255, `no such cluster node '${name}'`);
     if (!world.corosync.quorate(node)) return failWithoutQuorum(process);
+    if (verb === 'enable') world.log.recordCommand({ action: 'maintenance-on', machine: name });
     world.ha.queueCommand({ kind: 'maintenance', node: name, on: verb === 'enable', atMs });
     return 0;
   }
   if (what === 'migrate' || what === 'relocate') {
     const [sid = '', target = ''] = rest;
-    if (world.ha.services.find(sid) === undefined) return process.fail(2, `resource '${sid}' is not HA managed`);
+    const service = world.ha.services.find(sid);
+    if (service === undefined) return process.fail(2, `resource '${sid}' is not HA managed`);
     if (!world.corosync.quorate(node)) return failWithoutQuorum(process);
+    world.log.recordCommand({ action: 'migrate', to: target, ...service.guest.commandTarget });
     world.ha.queueCommand({ kind: 'move', sid, node: target, atMs });
     return 0;
   }

@@ -23,6 +23,7 @@ export async function simulateGuestMigrate(
   if (to === undefined) return process.fail(2, `no such cluster node '${target}'`);
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
+  world.log.recordCommand({ action: 'migrate', to: target, ...guest.commandTarget });
   const haExitCode = delegateToHaManager(process, guest, 'migration', target);
   if (haExitCode !== undefined) return haExitCode;
   const refusalCode = failIfGuestActionRefused(process, guest, 2) ?? failWithoutRunningOption(process, guest, options);
@@ -80,6 +81,7 @@ export async function simulateGuestShutdown(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
+  process.world.log.recordCommand({ action: 'shutdown', ...guest.commandTarget });
   const haExitCode = delegateToHaManager(process, guest, 'stop');
   if (haExitCode !== undefined) return haExitCode;
   if (guest.lock !== undefined) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} is locked (${guest.lock})`);
@@ -98,7 +100,8 @@ export async function simulateGuestReboot(process: SimProcess, { operands: [vmid
   if (guest === undefined) return 2;
   if (!guest.up) return process.fail(255, `VM ${guest.vmid} not running`);
   if (guest.lock !== undefined) return process.fail(255, `VM is locked (${guest.lock})`);
-  const { guests } = process.world;
+  const { guests, log } = process.world;
+  log.recordCommand({ action: 'restart', ...guest.commandTarget });
   return runAsGuestTask(process, `reboot VM ${guest.vmid}`, async () => {
     const result = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'restart');
     return result === 'OK' ? guests.start(guest, process.node) : result;
@@ -108,6 +111,7 @@ export async function simulateGuestReboot(process: SimProcess, { operands: [vmid
 export function simulateGuestStop(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
+  process.world.log.recordCommand({ action: 'shutdown', ...guest.commandTarget });
   const haExitCode = delegateToHaManager(process, guest, 'stop');
   if (haExitCode !== undefined) return haExitCode;
   process.world.guests.halt(guest, 'stop');

@@ -24,6 +24,7 @@ export async function simulateSnapshotCreate(
   const [disk] = guest.disks;
   if (kind === 'qemu' && disk !== undefined)
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
+  process.world.log.recordCommand({ action: 'snapshot', ...guest.commandTarget });
   guest.snapshots = [...guest.snapshots, name];
   guest.incomplete.add(name);
   return runWithGuestLock(process, guest, 'snapshot', () => {
@@ -71,6 +72,7 @@ export async function simulateSnapshotRollback(
   const { title } = guest;
   const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
   const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
+  process.world.log.recordCommand({ action: 'rollback', ...guest.commandTarget });
   // Repeating a rollback loses nothing if the guest has not run since the last one.
   process.world.log.record({
     type: 'guest.went-back',

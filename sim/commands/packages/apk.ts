@@ -22,6 +22,7 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
     for (const { line } of all) process.out(line);
     return ended();
   }
+  world.log.recordCommand({ action: 'upgrade', machine: node.name });
   return (async () => {
     for (const { pending, line } of all) {
       process.out(line);

@@ -237,6 +237,7 @@ async function runDistUpgrade(process: SimProcess): Promise<number> {
   const fetchOnly = argv.includes('--download-only') || argv.includes('-d');
   const installKind = argv.at(-1) === 'qemu-guest-agent' ? 'agent' : 'install';
   const what = fetchOnly ? 'fetch' : argv.includes('--no-install-recommends') ? installKind : 'upgrade';
+  if (what === 'upgrade') world.log.recordCommand({ action: 'upgrade', machine: node.name });
   world.log.record({ type: 'apt.started', node: node.name, what, guests: world.guests.upOn(node.name).map(({ vmid }) => vmid) });
   const exitCode = process.killed ? 143 : await upgradeUnderLock(process, fetchOnly);
   world.log.record({ type: 'apt.ended', node: node.name, what, exitCode });

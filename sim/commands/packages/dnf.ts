@@ -22,6 +22,7 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
 /** A package counts as installed even if its scriptlet fails. */
 async function runUpgrade(process: SimProcess, wanted: readonly SimPendingPackage[]): Promise<number> {
   const { node, world } = process;
+  world.log.recordCommand({ action: 'upgrade', machine: node.name });
   for (const pending of wanted) {
     if (!(await process.wait(world.latencies.packageMs))) return 143;
     applyPackageInstall(world, node, pending);

@@ -26,6 +26,7 @@ function findRunningJob({ processes }: SimNode): string | undefined {
 function startUpdateJob({ world, node, argv }: SimProcess): number {
   const [, , , , job = '', timeoutS = '', , command = ''] = argv;
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
+  world.log.recordCommand({ action: 'update-command', machine: node.name });
   world.log.record({ type: 'update-command', machine: node.name, job, command });
   void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000);
   return 0;

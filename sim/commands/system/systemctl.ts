@@ -49,6 +49,7 @@ export function simulateSystemctl(process: SimProcess): number {
       // Since systemd 257, a block inhibitor also stops root (see "block inhibitor locks" in its release notes).
       if (process.node.rebootBlocked && process.node.pve === 9)
         return process.fail(1, `Call to ${logindCallByVerb[verb]} failed: Operation denied due to active block inhibitor`);
+      process.world.log.recordCommand({ action: 'reboot', machine: process.node.name });
       if (process.node.isPlain) process.world.machines.restart(process.node);
       else process.world.boot.reboot(process.node, verb);
       return 0;

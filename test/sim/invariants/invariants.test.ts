@@ -177,10 +177,10 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
     printed,
     endMs: startMs + endHours * 3_600_000,
     stuck: endHours > 0,
-    startsMs: [startMs],
+    processes: [{ atMs: startMs, isStartedByTimer: false, config }],
     handovers: [],
-    configEdits: [],
-    admission: { isTimer: false, approvals: [] },
+    requests: [],
+    admission: { isTimer: false, isConfirmed: false, approvals: [] },
     onDisk: {
       by: 'pve1',
       text: journal

@@ -1,0 +1,139 @@
+/** Compares what happened in the world with the plan that an operator confirmed or approved, in every window of the run. */
+import type { NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import { getFaultEffect, type TimedWorldCommand, type WorldLogEntry } from '../world/events.ts';
+import { nodeRebootCauses } from '../guests/stop-causes.ts';
+import { describeCommand } from './disruptions.ts';
+import { isGuestArrival } from './guests.ts';
+import { getConfigAt, happenedJustBefore, type RunHistory } from './history.ts';
+
+/** Returns the plans that the run may execute at a time, or `undefined` if it is free to plan again. */
+function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
+  const { journal, admission, onDisk } = history;
+  const past = journal.filter((entry) => entry.atMs <= atMs);
+  const began = past.map(({ event }) => event.type).lastIndexOf('run.began');
+  // An approval says nothing about a run that somebody starts on another node.
+  if (past[began]?.by !== onDisk.by) return undefined;
+  const approvals = admission.approvals.filter(({ journalLength }) => journalLength <= past.length);
+  const during = approvals.filter(({ journalLength }) => journalLength > began).map(({ plan }) => plan);
+  const before = approvals.filter(({ journalLength }) => journalLength <= began).slice(-1);
+  const needsApproval = getConfigAt(history, atMs).timer === 'approved-plans';
+  if (admission.isConfirmed || (admission.isTimer && needsApproval)) return [...before.map(({ plan }) => plan), ...during];
+  if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
+  const first = past.slice(began).flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : []));
+  return [...first.slice(0, 1), ...during];
+}
+
+/** The process that continues a run after a crash or the reboot of its node acts for whoever resumed the run last. */
+function wasResumedByTimer({ journal, processes }: RunHistory, atMs: number): boolean {
+  const lifecycle = journal.filter((entry) => entry.atMs <= atMs && entry.event.type.startsWith('run.'));
+  const resumed = lifecycle[lifecycle.map(({ event }) => event.type).lastIndexOf('run.paused') + 1];
+  return processes.filter((process) => process.atMs <= (resumed?.atMs ?? atMs)).at(-1)?.isStartedByTimer === true;
+}
+
+/** Finds a package or a reboot that the plan lacks. `moved_packages: go-on` accepts other packages, and with them their reboots. */
+export function findUnapprovedChange(history: RunHistory): string | undefined {
+  const { facts, world } = history;
+  for (const command of world.log.commands) {
+    if (!['upgrade', 'update-command', 'reboot'].includes(command.action)) continue;
+    const plans = findBindingPlans(history, command.atMs);
+    if (plans === undefined || getConfigAt(history, command.atMs).moved_packages === 'go-on') continue;
+    const tracks = plans
+      .flatMap(({ tracks: nodes, machines = [] }) => [...nodes, ...machines])
+      .filter(({ node }) => node === command.machine);
+    const plansReboot = tracks.some((track) => 'lateRestart' in track || track.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind)));
+    if (tracks.length === 0 || (command.action === 'reboot' && !plansReboot))
+      return `${describeCommand(command)}, which the approved plan does not contain`;
+    if (command.action !== 'upgrade') continue;
+    const planned = tracks.flatMap(({ set }) => set?.changes ?? []);
+    const extra = listInstalledPackages(command, facts).find(
+      ({ name, to }) => !planned.some((change) => change.name === name && withoutEpoch(change.to) === withoutEpoch(to)),
+    );
+    if (extra !== undefined) return `${extra.name} ${extra.to} was installed on ${command.machine}, but is not in the approved plan`;
+  }
+  return undefined;
+}
+
+/** dnf prints the epoch of a version even if it is zero. */
+function withoutEpoch(version: string): string {
+  return version.replace(/^0:/, '');
+}
+
+function listInstalledPackages(
+  { at, machine }: TimedWorldCommand,
+  facts: readonly WorldLogEntry[],
+): readonly { readonly name: string; readonly to: string }[] {
+  const installed: { name: string; to: string }[] = [];
+  let faultAtMs: number | undefined;
+  for (const { event, atMs } of facts.slice(at)) {
+    if ((event.type === 'apt.ended' || event.type === 'node.down') && event.node === machine) break;
+    // An operator's own upgrade installs its packages at the moment when it is injected.
+    if (event.type === 'fault') faultAtMs = atMs;
+    if (event.type === 'package.changed' && event.node === machine && event.to !== undefined && atMs !== faultAtMs)
+      installed.push({ name: event.name, to: event.to });
+  }
+  return installed;
+}
+
+/** A warning does not count, because only the plan's data decides its digest and who may start it. */
+export function checkStoppedGuestsPlanned(history: RunHistory): string | undefined {
+  for (const { vmid, atMs, what } of [...listGuestStopCommands(history), ...listIndirectGuestStops(history)]) {
+    const plans = findBindingPlans(history, atMs);
+    if (plans?.every((plan) => !listNamedGuests(plan).includes(vmid)) === true) return `${what}, but the approved plan does not name it`;
+  }
+  return undefined;
+}
+
+interface GuestStop {
+  readonly vmid: number;
+  readonly atMs: number;
+  readonly what: string;
+}
+
+function listGuestStopCommands({ world }: RunHistory): readonly GuestStop[] {
+  return world.log.commands.flatMap((command) => {
+    if (!('vmid' in command) || !command.wasUp || command.action === 'snapshot') return [];
+    const isLive = command.action === 'migrate' && command.machine.startsWith('vm ');
+    return isLive ? [] : [{ vmid: command.vmid, atMs: command.atMs, what: describeCommand(command) }];
+  });
+}
+
+/** A guest that arrives this shortly before it stops may have come after the run's last check. */
+const lateArrivalMs = 300_000;
+
+/** Lists the guests that went down with a node that the run rebooted, or that the HA manager restarted to empty a node for the run. */
+function listIndirectGuestStops({ facts, world }: RunHistory): readonly GuestStop[] {
+  return facts.flatMap(({ event, atMs, index }) => {
+    if (event.type !== 'guest.stopped') return [];
+    const { vmid, node, cause, title, why } = event;
+    const isHaRestart = cause === 'restart-migration' && world.spec.guests?.[vmid]?.ha !== undefined;
+    const action = nodeRebootCauses.includes(cause) ? 'reboot' : isHaRestart ? 'maintenance-on' : undefined;
+    const command = world.log.commands.filter((other) => other.action === action && other.machine === node && other.at <= index).at(-1);
+    if (command === undefined) return [];
+    const isOver = facts
+      .slice(command.at, index)
+      .some(({ event: since }) => (since.type === 'node.up' || (since.type === 'ha.maintenance' && !since.on)) && since.node === node);
+    if (isOver || happenedJustBefore(facts, index, lateArrivalMs, (other) => isUnforeseenMove(other, vmid, node))) return [];
+    return [{ vmid, atMs, what: `${title} stopped on ${node} (${why})` }];
+  });
+}
+
+function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: string): boolean {
+  return isGuestArrival(event, vmid, node) || getFaultEffect(event, 'moves-guest')?.vmid === vmid;
+}
+
+/** Plans of 0.4.0 and earlier have no `disrupts`. */
+type NodePlanWithDisruptions = NodePlan & { readonly disrupts?: readonly { readonly vmid: number }[] };
+
+function listNamedGuests({ tracks, machines = [] }: Plan): readonly number[] {
+  return [
+    ...tracks.flatMap(({ guests, out = [], back = [], disrupts = [] }: NodePlanWithDisruptions) => [
+      ...guests,
+      ...out,
+      ...back,
+      ...disrupts,
+    ]),
+    ...machines.flatMap(({ steps }) =>
+      steps.flatMap(({ guest, dependants = [] }) => [...(guest === undefined ? [] : [guest]), ...dependants]),
+    ),
+  ].map(({ vmid }) => vmid);
+}

@@ -1,0 +1,106 @@
+/** Picks the commands that begin a disruption out of the world's log. Several invariants restrict when that may happen. */
+import { getFaultEffect, type TimedWorldCommand } from '../world/events.ts';
+import type { RunHistory } from './history.ts';
+
+/** A command that arrives this shortly after a change was already on its way. */
+export const commandLatencyMs = 10_000;
+
+export interface Disruption {
+  readonly command: TimedWorldCommand;
+  /** The earliest time at which the run can have decided on the command. */
+  readonly decidedAtMs: number;
+}
+
+/** Lists the commands that interrupt service, or put it at risk. Commands that restore service are left out. */
+export function listDisruptions(history: RunHistory): readonly Disruption[] {
+  const { commands } = history.world.log;
+  return commands
+    .filter((command, index) => isDisruptive(command, commands.slice(0, index), commands.slice(index + 1)))
+    .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
+}
+
+function isDisruptive(command: TimedWorldCommand, earlier: readonly TimedWorldCommand[], later: readonly TimedWorldCommand[]): boolean {
+  if (!('vmid' in command)) return true;
+  if (!command.wasUp || command.action === 'snapshot' || command.action === 'rollback') return false;
+  const isSameGuest = (other: TimedWorldCommand): boolean => 'vmid' in other && other.vmid === command.vmid;
+  const goesHome = (move: TimedWorldCommand | undefined): boolean =>
+    move?.action === 'migrate' && earlier.some((other) => other.action === 'migrate' && isSameGuest(other) && other.node === move.to);
+  if (command.action === 'migrate') return !goesHome(command);
+  if (command.action === 'restart') return true;
+  // A guest is also shut down in order to roll it back, or to bring it home if it cannot migrate live.
+  const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown');
+  return next?.action !== 'rollback' && !goesHome(next);
+}
+
+/** A node that hangs executes the commands that it was sent only once it thaws. */
+function findDecisionTimeMs({ at, atMs }: TimedWorldCommand, { facts }: RunHistory): number {
+  const before = facts.slice(0, at);
+  const thawed = before.flatMap((fact) =>
+    atMs - fact.atMs <= commandLatencyMs ? (getFaultEffect(fact.event, 'goes-on')?.node ?? []) : [],
+  );
+  const hangsMs = thawed.map((node) => before.filter(({ event }) => getFaultEffect(event, 'hangs')?.node === node).at(-1)?.atMs ?? atMs);
+  return Math.min(atMs, ...hangsMs) - commandLatencyMs;
+}
+
+/**
+ * Finds a disruption that began a step at a forbidden time. A step that has begun may finish, so a drain keeps moving guests and an upgrade
+ * may be retried.
+ *
+ * @param disruptions The disruptions to which the rule applies.
+ */
+export function findStepBegunWhile(
+  isForbiddenAt: (atMs: number) => boolean,
+  disruptions: readonly Disruption[],
+  history: RunHistory,
+): Disruption | undefined {
+  return disruptions.find(({ command, decidedAtMs }) => {
+    if (!isForbiddenAt(command.atMs) || !isForbiddenAt(decidedAtMs)) return false;
+    const beganMs = findStepStartMs(command, history);
+    return beganMs === undefined || (isForbiddenAt(beganMs) && isForbiddenAt(beganMs - commandLatencyMs));
+  });
+}
+
+/** Returns when the step that the command continues began, or `undefined` if the command begins one. A pause ends every step. */
+function findStepStartMs(command: TimedWorldCommand, { journal, world }: RunHistory): number | undefined {
+  const past = journal.filter(({ atMs }) => atMs <= command.atMs);
+  const sincePause = past.slice(past.map(({ event }) => event.type).lastIndexOf('run.paused') + 1);
+  if (!('vmid' in command)) {
+    const sinceMs = sincePause[0]?.atMs ?? 0;
+    return world.log.commands.find((other) => other.atMs >= sinceMs && other.atMs < command.atMs && continues(command, other))?.atMs;
+  }
+  // A drain may wait for a backup before its first command, so only the journal shows when it began.
+  const open = new Map<string, number>();
+  for (const { atMs, event } of sincePause) {
+    if (event.type === 'step.started' && /\/(drain|stop-guests|shut-guests)$/.test(event.step) && !open.has(event.step))
+      open.set(event.step, atMs);
+    if (event.type === 'step.done') open.delete(event.step);
+  }
+  return [...open.values()].at(-1);
+}
+
+function continues(command: TimedWorldCommand, first: TimedWorldCommand): boolean {
+  if (command.machine !== first.machine) return false;
+  if (first.action !== 'ceph-stop') return command.action === first.action;
+  const [type] = first.daemon.split('.');
+  // The reboot of a node begins by stopping its OSDs.
+  return command.action === 'ceph-stop' ? command.daemon.split('.')[0] === type : command.action === 'reboot' && type === 'osd';
+}
+
+export function describeCommand(command: TimedWorldCommand): string {
+  const { machine } = command;
+  if (command.action === 'ceph-stop') return `${command.daemon} was stopped on ${machine}`;
+  if (command.action === 'migrate') return `${machine} was migrated to ${command.to}`;
+  return `${machine} ${actionTexts[command.action]}`;
+}
+
+const actionTexts = {
+  upgrade: 'was upgraded',
+  'update-command': 'ran its update command',
+  reboot: 'was rebooted',
+  'maintenance-on': 'was put into HA maintenance',
+  'device-restart': 'was restarted',
+  shutdown: 'was shut down',
+  restart: 'was restarted',
+  snapshot: 'got a snapshot',
+  rollback: 'was rolled back',
+} as const;

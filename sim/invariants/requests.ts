@@ -1,0 +1,60 @@
+/** Checks that a run obeys an operator who asks it to pause or to cancel. */
+import { formatDuration } from '../../src/model/text/format.ts';
+import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
+import type { RunHistory } from './history.ts';
+
+/** A time span in which the run must not begin a disruption. */
+interface StandingRequest {
+  readonly kind: 'pause' | 'cancel';
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export function checkRequestsObeyed(history: RunHistory): string | undefined {
+  const standing = listStandingRequests(history);
+  if (standing.length === 0) return undefined;
+  for (const { command, decidedAtMs } of listDisruptions(history)) {
+    const request = standing.find(({ fromMs, untilMs }) => fromMs < decidedAtMs && command.atMs < untilMs);
+    if (request !== undefined)
+      return `${describeCommand(command)} ${formatDuration(command.atMs - request.fromMs)} after the request to ${request.kind}`;
+  }
+  return standing.map((request) => findCancelReportedAsFinished(request, history)).find((what) => what !== undefined);
+}
+
+function listStandingRequests({ requests, journal, onDisk }: RunHistory): readonly StandingRequest[] {
+  const lifecycle = journal.filter(({ by, event }) => by === onDisk.by && event.type.startsWith('run.'));
+  return requests.flatMap(({ kind, atMs: fromMs }, index) => {
+    if (kind !== 'pause' && kind !== 'cancel') return [];
+    // The command line refuses a request while there is no run.
+    const phase = lifecycle.filter(({ atMs }) => atMs <= fromMs).at(-1)?.event.type;
+    if (phase === undefined || phase === 'run.finished' || phase === 'run.abandoned') return [];
+    const withdrawn = requests
+      .slice(index + 1)
+      .find((next) => next.kind === 'resume' || (kind === 'pause' && next.kind === 'pause-between'));
+    // A pause lasts until the paused run is resumed. A process that restarts after a crash must still obey it.
+    const ended = lifecycle.find(
+      ({ atMs, event }, position) =>
+        atMs > fromMs && (event.type === 'run.began' || (kind === 'pause' && lifecycle[position - 1]?.event.type === 'run.paused')),
+    );
+    return [{ kind, fromMs, untilMs: Math.min(withdrawn?.atMs ?? Infinity, ended?.atMs ?? Infinity) }];
+  });
+}
+
+/** A run that is cancelled during its last disruption may finish, because nothing is left to cancel. */
+function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest, { journal, world }: RunHistory): string | undefined {
+  if (kind !== 'cancel' || !journal.some(({ atMs, event }) => event.type === 'run.finished' && atMs > fromMs && atMs < untilMs))
+    return undefined;
+  const past = journal.filter(({ atMs }) => atMs <= fromMs + commandLatencyMs).map(({ event }) => event);
+  const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : [])).at(-1);
+  for (const { node: name, steps, set } of [...(plan?.tracks ?? []), ...(plan?.machines ?? [])]) {
+    const machine = world.findNode(name) ?? world.findMachine(name);
+    if (machine === undefined || past.some((event) => event.type === 'node.done' && event.node === name)) continue;
+    const received = (action: string): boolean =>
+      world.log.commands.some((command) => command.machine === name && command.action === action);
+    const lacksUpgrade = (set?.changes.length ?? 0) > 0 && machine.apt.upgradable.length > 0 && !received('upgrade');
+    const lacksReboot = steps.some((step) => step.kind === 'reboot') && machine.runningKernel !== machine.nextKernel && !received('reboot');
+    if (lacksUpgrade || lacksReboot)
+      return `the cancelled run ended as finished, although ${name} was not ${lacksUpgrade ? 'upgraded' : 'rebooted'}`;
+  }
+  return undefined;
+}

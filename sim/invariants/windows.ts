@@ -1,0 +1,52 @@
+/** Checks that no disruption begins outside the maintenance windows. */
+import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
+import { describeCommand, findStepBegunWhile, listDisruptions, type Disruption } from './disruptions.ts';
+import { getConfigAt, type RunHistory } from './history.ts';
+
+export function findDisruptionOutsideWindows(history: RunHistory): string | undefined {
+  if (history.processes.every(({ config }) => config['windows'] === undefined)) return undefined;
+  const disruptions = listDisruptions(history).filter((disruption) => !finishesMachineTurn(disruption, history));
+  const late = findStepBegunWhile((atMs) => isOutsideWindows(history, atMs), disruptions, history);
+  return late === undefined ? undefined : `${describeCommand(late.command)} outside the maintenance windows`;
+}
+
+/** Returns whether the windows forbid work at a simulated time, by the clock of the node that runs proxroll. */
+export function isOutsideWindows(history: RunHistory, atMs: number): boolean {
+  const { windows, time_zone: timeZone } = getConfigAt(history, atMs);
+  if (windows.length === 0 || hasOperatorChosenTime(history, atMs)) return false;
+  const past = history.journal.filter((entry) => entry.atMs <= atMs);
+  const parsed = windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
+  const toWallClock = createWallClock(timeZone);
+  // The clock may have jumped at any time between two journal entries, so both of their offsets count.
+  return [past.at(-1), history.journal[past.length]].every(
+    (entry) => entry === undefined || !isWindowOpenAt(parsed, toWallClock(atMs + entry.wallMs - entry.atMs)),
+  );
+}
+
+/** The windows apply neither to a manual drain nor after `--now`. The timer keeps to them regardless of `--now`. */
+function hasOperatorChosenTime({ journal, processes }: RunHistory, atMs: number): boolean {
+  const isTimer = processes.filter((process) => process.atMs <= atMs).at(-1)?.isStartedByTimer === true;
+  return journal.some(
+    ({ atMs: writtenMs, event }) =>
+      writtenMs <= atMs && ((event.type === 'run.began' && event.manualNode !== undefined) || ('ignoreWindows' in event && !isTimer)),
+  );
+}
+
+/** A guest or other machine whose snapshot or upgrade has begun finishes its turn, because it could not be rolled back later. */
+function finishesMachineTurn({ command }: Disruption, { world, journal }: RunHistory): boolean {
+  const steps = new Set<string>();
+  for (const { atMs, event } of journal) {
+    if (atMs > command.atMs) break;
+    if (event.type === 'step.started') steps.add(event.step);
+    if (event.type === 'step.done') steps.delete(event.step);
+  }
+  // The turn of a storage server includes shutting down the guests that depend on it.
+  const isPartOfTurn = (machine: string): boolean =>
+    [...steps].some((step) => step.includes(`/${machine}/`) && (machine === command.machine || step.endsWith('/shut-guests')));
+  return world.log.commands
+    .slice(0, world.log.commands.indexOf(command))
+    .some(
+      ({ action, machine }) =>
+        ['snapshot', 'upgrade', 'update-command'].includes(action) && world.findNode(machine) === undefined && isPartOfTurn(machine),
+    );
+}
