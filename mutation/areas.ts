@@ -1,7 +1,8 @@
-/** The source files that are mutated, and the unit tests that must notice each mutant. */
+/** The source files that are mutated, and the tests that must notice each mutant. */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { extraTestsByArea } from './extra-tests.ts';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -9,16 +10,27 @@ export interface Area {
   /** `gates/admission` for `src/gates/admission.ts`. */
   readonly name: string;
   readonly source: string;
+  /** The paths of test files, and the names of scenarios. */
   readonly tests: readonly string[];
+  /** True if the text of messages is not mutated. */
+  readonly excludesWording: boolean;
 }
 
-/** Safety decisions outside `src/gates/`. Every file in that folder is an area without being listed. */
+/** Every file in these folders is an area without being listed. */
+const folders = ['src/gates', 'src/engine/safety', 'src/engine/planning', 'src/engine/steps'];
+
+/** Safety decisions outside those folders. */
 const otherSources = ['src/model/plan/plan-facts.ts', 'src/web/auth/permissions.ts', 'src/stages/debian/kernel-retention.ts'];
 
 export function listAreas(): readonly Area[] {
-  return [...listFiles('src/gates', '.ts'), ...otherSources].map((source) => {
+  return [...folders.flatMap((folder) => listFiles(folder, '.ts')), ...otherSources].map((source) => {
     const name = source.replace(/^src\/|\.ts$/g, '');
-    return { name, source, tests: findTests(name) };
+    return {
+      name,
+      source,
+      tests: [...new Set([...findTests(name), ...(extraTestsByArea[name] ?? [])])],
+      excludesWording: name.startsWith('engine/'),
+    };
   });
 }
 
@@ -27,13 +39,21 @@ export function matchesArea({ name }: Pick<Area, 'name'>, word: string): boolean
   return name === word || basename(name) === word || name.startsWith(`${word}/`);
 }
 
-/** A part of a gate that has no test file of its own is tested through the gates that use it. */
+export function isTestFile(test: string): boolean {
+  return test.endsWith('.test.ts');
+}
+
+export function listScenarios(): readonly string[] {
+  return readdirSync(join(root, 'test/scenarios')).sort();
+}
+
+/** A file that has no test file of its own is tested through the files of its folder that use it. */
 function findTests(name: string): readonly string[] {
   const own = `test/${name}.test.ts`;
   if (existsSync(join(root, own))) return [own];
-  if (!name.startsWith('gates/')) return [];
+  if (otherSources.includes(`src/${name}.ts`)) return [];
   const siblings = listFiles(dirname(own), '.test.ts');
-  return siblings.length > 0 ? siblings : listFiles('test/gates', '.test.ts');
+  return siblings.length > 0 || !name.startsWith('gates/') ? siblings : listFiles('test/gates', '.test.ts');
 }
 
 function listFiles(folder: string, suffix: string): readonly string[] {

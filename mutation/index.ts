@@ -1,22 +1,27 @@
-/** `npm run mutation [-- AREA...]`: plants small faults in the safety decisions and checks that their unit tests notice. */
+/** `npm run mutation [-- AREA... [--try PATTERN]]`: plants small faults in the safety code and checks that its tests notice. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listAreas, matchesArea, root, type Area } from './areas.ts';
+import { listAreas, listScenarios, matchesArea, root, type Area } from './areas.ts';
+import { runMutants } from './run-mutants.ts';
 import { formatMutant, formatScore, requiredPercent, scoreMutants, type Mutant } from './score.ts';
-import { installStryker, MutationError, runStryker } from './stryker.ts';
+import { installStryker, MutationError } from './stryker.ts';
 
-function main(words: readonly string[]): number {
+async function main(args: readonly string[]): Promise<number> {
+  const isTrying = args.at(-2) === '--try';
+  const words = isTrying ? args.slice(0, -2) : args;
+  const scenarios = isTrying ? listScenarios().filter((name) => new RegExp(args.at(-1) ?? '').test(name)) : [];
   const known = listAreas();
   const unknown = words.filter((word) => !known.some((area) => matchesArea(area, word)));
   if (unknown.length > 0) {
     console.error(
-      `Unknown area: ${unknown.join(', ')}\nusage: npm run mutation [-- AREA...]\nareas: ${known.map(({ name }) => name).join(', ')}`,
+      `Unknown area: ${unknown.join(', ')}\nusage: npm run mutation [-- AREA... [--try PATTERN]]\nareas: ${known.map(({ name }) => name).join(', ')}`,
     );
     return 2;
   }
   installStryker();
   const areas = known.filter((area) => words.length === 0 || words.some((word) => matchesArea(area, word)));
-  const results = areas.map((area) => ({ name: area.name, mutants: testArea(area) }));
+  const results: { readonly name: string; readonly mutants: readonly Mutant[] | undefined }[] = [];
+  for (const area of areas) results.push({ name: area.name, mutants: await testArea(area, scenarios) });
   const isComplete = results.every(({ mutants }) => mutants !== undefined);
   const total = { name: 'total', mutants: isComplete ? results.flatMap(({ mutants }) => mutants ?? []) : undefined };
   const width = Math.max(...[...results, total].map(({ name }) => name.length));
@@ -34,14 +39,20 @@ function main(words: readonly string[]): number {
  *
  * @returns `undefined` if the area could not be tested.
  */
-function testArea(area: Area): readonly Mutant[] | undefined {
+async function testArea(area: Area, scenarios: readonly string[]): Promise<readonly Mutant[] | undefined> {
   console.error(`mutating ${area.source}`);
   try {
-    const mutants = runStryker(area);
+    const candidates = scenarios.filter((name) => !area.tests.includes(name));
+    const mutants = await runMutants(area, candidates);
     const { survivors, ignored } = scoreMutants(mutants);
     const text = readFileSync(join(root, area.source), 'utf8');
-    for (const mutant of survivors) console.log(`  survived  ${formatMutant(area.source, text, mutant)}`);
+    for (const mutant of survivors)
+      console.log(`  ${mutant.status === 'NoCoverage' ? 'unreached' : 'survived '} ${formatMutant(area.source, text, mutant)}`);
     for (const mutant of ignored) console.log(`  ignored   ${formatMutant(area.source, text, mutant)}  (${mutant.statusReason ?? ''})`);
+    for (const name of candidates) {
+      const kills = mutants.filter(({ killedBy }) => killedBy === name).length;
+      if (kills > 0) console.log(`  add to mutation/extra-tests.ts: '${name}' kills ${kills}`);
+    }
     return mutants;
   } catch (error) {
     if (!(error instanceof MutationError)) throw error;
@@ -50,4 +61,4 @@ function testArea(area: Area): readonly Mutant[] | undefined {
   }
 }
 
-process.exitCode = main(process.argv.slice(2));
+process.exitCode = await main(process.argv.slice(2));

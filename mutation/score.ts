@@ -1,4 +1,4 @@
-/** Turns Stryker's results into a score and a list of survivors. */
+/** Turns the results of the mutants into a score and a list of survivors. */
 
 export const requiredPercent = 95;
 
@@ -8,10 +8,12 @@ interface Position {
   readonly column: number;
 }
 
-/** The part of Stryker's JSON report that is used here. */
 export interface Mutant {
+  /** `Killed`, `Timeout`, `Survived`, `NoCoverage`, `Ignored` or `Wording`. */
   readonly status: string;
   readonly replacement?: string;
+  /** The test file or scenario that failed. */
+  readonly killedBy?: string;
   /** For an ignored mutant, the reason in its `Stryker disable` comment. */
   readonly statusReason?: string;
   readonly location: { readonly start: Position; readonly end: Position };
@@ -24,25 +26,41 @@ export interface Score {
   /** A mutant with an unknown result is a survivor. */
   readonly survivors: readonly Mutant[];
   readonly ignored: readonly Mutant[];
+  /** The number of mutants that were not tested because they only empty the text of a message. */
+  readonly wording: number;
   /** Rounded down, so that a failing score is never printed as a passing one. */
   readonly percent: number;
   readonly passed: boolean;
+}
+
+/** Codes, keys, paths and arguments have no spaces, and separators have no letters. */
+export function isWording(fixedText: string): boolean {
+  return fixedText.includes(' ') && /[a-z]/i.test(fixedText);
 }
 
 export function scoreMutants(mutants: readonly Mutant[]): Score {
   const withStatus = (wanted: string) => mutants.filter(({ status }) => status === wanted);
   const timedOut = withStatus('Timeout').length;
   const killed = withStatus('Killed').length + timedOut;
-  const survivors = mutants.filter(({ status }) => !['Killed', 'Timeout', 'Ignored'].includes(status));
+  const survivors = mutants.filter(({ status }) => !['Killed', 'Timeout', 'Ignored', 'Wording'].includes(status));
   const percent = survivors.length === 0 ? 100 : Math.floor((1000 * killed) / (killed + survivors.length)) / 10;
-  return { killed, timedOut, survivors, ignored: withStatus('Ignored'), percent, passed: percent >= requiredPercent };
+  return {
+    killed,
+    timedOut,
+    survivors,
+    ignored: withStatus('Ignored'),
+    wording: withStatus('Wording').length,
+    percent,
+    passed: percent >= requiredPercent,
+  };
 }
 
-export function formatScore({ killed, timedOut, survivors, ignored, percent }: Score): string {
+export function formatScore({ killed, timedOut, survivors, ignored, wording, percent }: Score): string {
   return [
     `${percent.toFixed(1).padStart(5)} %  ${killed} of ${killed + survivors.length} killed`,
     ...(timedOut === 0 ? [] : [`${timedOut} by timeout`]),
     ...(ignored.length === 0 ? [] : [`${ignored.length} ignored`]),
+    ...(wording === 0 ? [] : [`${wording} excluded as wording`]),
   ].join(', ');
 }
 

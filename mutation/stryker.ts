@@ -1,13 +1,14 @@
-/** Installs Stryker and runs it on one area. */
+/** Installs Stryker's instrumenter, which rewrites a source file so that each of its mutants can be switched on at run time. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
-import { join, relative } from 'node:path';
-import { root, type Area } from './areas.ts';
-import type { Mutant } from './score.ts';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './areas.ts';
+import { isWording, type Mutant } from './score.ts';
 
 const folder = join(root, 'mutation');
 const installedLock = join(folder, 'node_modules/installed-lock.json');
+/** The name is a variable so that the type check does not need the package. */
+const instrumenterPackage = '@stryker-mutator/instrumenter';
 
 export class MutationError extends Error {}
 
@@ -20,46 +21,56 @@ export function installStryker(): void {
   writeFileSync(installedLock, lock);
 }
 
-/** @throws MutationError if the area cannot be tested, for example because its tests fail without any mutant */
-export function runStryker({ name, source, tests }: Area): readonly Mutant[] {
-  if (!existsSync(join(root, source))) throw new MutationError(`${source} does not exist. Correct the list in mutation/areas.ts.`);
-  if (tests.length === 0) throw new MutationError(`${source} has no unit test. Write test/${name}.test.ts.`);
-  const output = `build/mutation/${name}`;
-  rmSync(join(root, output), { recursive: true, force: true });
-  mkdirSync(join(root, output), { recursive: true });
-  const config = {
-    mutate: [source],
-    ignorePatterns: ['/*', `!/${source}`],
-    tempDirName: `${output}/sandbox`,
-    cleanTempDir: 'always',
-    symlinkNodeModules: false,
-    // Stryker would rewrite tsconfig.json through a compiler API that TypeScript 7 no longer has. The sandbox holds no such file.
-    disableTypeChecks: false,
-    plugins: [],
-    // Stryker splits this at spaces, which the absolute path may contain.
-    buildCommand: ['node', relative(`${output}/sandbox/random-name`, 'mutation/bundle.mjs'), source, ...tests].join(' '),
-    testRunner: 'command',
-    // The heap limit ends a mutant that allocates without end.
-    commandRunner: { command: 'node --max-old-space-size=512 tests.mjs' },
-    concurrency: availableParallelism(),
-    // A timeout counts as a kill, so a busy machine must not cause one.
-    timeoutMS: 15_000,
-    timeoutFactor: 3,
-    allowEmpty: true,
-    allowConsoleColors: false,
-    reporters: ['json', 'html'],
-    jsonReporter: { fileName: `${output}/report.json` },
-    htmlReporter: { fileName: `${output}/report.html` },
+export interface InstrumentedSource {
+  /** TypeScript that calls `stryCov_9fa48(...ids)` where it reaches mutants, and `stryMutAct_9fa48(id)` to ask whether one is active. */
+  readonly code: string;
+  /** The mutants that have to be tested have the status `Pending`. */
+  readonly mutants: readonly (Mutant & { readonly id: string })[];
+}
+
+/** Stryker counts lines and columns from 0. */
+interface StrykerMutant extends Omit<Mutant, 'status'> {
+  readonly id: string;
+  readonly mutatorName: string;
+  readonly status: string | undefined;
+}
+
+/** Babel counts lines from 1 and columns from 0. */
+interface BabelNode {
+  readonly type: string;
+  readonly loc?: Mutant['location'];
+  readonly value?: string;
+  readonly quasis?: readonly { readonly value: { readonly raw: string } }[];
+}
+
+interface Instrumenter {
+  instrument(
+    files: readonly object[],
+    options: object,
+  ): Promise<{ readonly files: readonly [{ readonly content: string }]; readonly mutants: readonly StrykerMutant[] }>;
+}
+
+export async function instrumentSource(path: string, text: string, excludesWording: boolean): Promise<InstrumentedSource> {
+  const stryker = (await import(instrumenterPackage)) as { readonly Instrumenter: new (logger: object) => Instrumenter };
+  const logger = { isDebugEnabled: () => false, debug: () => undefined, info: () => undefined, warn: console.error };
+  const wordingStarts = new Set<string>();
+  // This only collects positions. Ignoring a template would also ignore the conditions and the arithmetic inside it.
+  const shouldIgnore = ({ node: { type, loc, value, quasis } }: { readonly node: BabelNode }): undefined => {
+    const fixedText = type === 'StringLiteral' ? value : quasis?.map((part) => part.value.raw).join('');
+    if (loc !== undefined && isWording(fixedText ?? '')) wordingStarts.add(`${loc.start.line - 1}:${loc.start.column}`);
   };
-  writeFileSync(join(root, output, 'stryker.json'), JSON.stringify(config));
-  const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    [join(folder, 'node_modules/@stryker-mutator/core/bin/stryker.js'), 'run', `${output}/stryker.json`],
-    { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 },
-  );
-  if (status !== 0) throw new MutationError(`Stryker failed on ${source}. Check that ${tests.join(', ')} passes.\n${stdout}${stderr}`);
-  const report = JSON.parse(readFileSync(join(root, output, 'report.json'), 'utf8')) as {
-    readonly files: Readonly<Record<string, { readonly mutants: readonly Mutant[] }>>;
+  const { files, mutants } = await new stryker.Instrumenter(logger).instrument([{ name: path, content: text, mutate: true }], {
+    plugins: null,
+    excludedMutations: [],
+    ignorers: excludesWording ? [{ shouldIgnore }] : [],
+    noHeader: true,
+  });
+  return {
+    code: files[0].content,
+    mutants: mutants.map(({ mutatorName, status, location: { start, end }, ...mutant }) => ({
+      ...mutant,
+      status: status ?? (mutatorName === 'StringLiteral' && wordingStarts.has(`${start.line}:${start.column}`) ? 'Wording' : 'Pending'),
+      location: { start: { line: start.line + 1, column: start.column + 1 }, end: { line: end.line + 1, column: end.column + 1 } },
+    })),
   };
-  return report.files[source]?.mutants ?? [];
 }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import { matchesArea } from '../mutation/areas.ts';
-import { formatMutant, formatScore, scoreMutants, type Mutant } from '../mutation/score.ts';
+import { isTestFile, listAreas, matchesArea } from '../mutation/areas.ts';
+import { extraTestsByArea } from '../mutation/extra-tests.ts';
+import { formatMutant, formatScore, isWording, scoreMutants, type Mutant } from '../mutation/score.ts';
 
 const location = { start: { line: 2, column: 7 }, end: { line: 3, column: 6 } };
 
@@ -14,6 +16,7 @@ const scores: readonly [counts: Readonly<Record<string, number>>, passed: boolea
   [{ Killed: 1899, Survived: 100 }, false, ' 94.9 %  1899 of 1999 killed'],
   [{ Killed: 3, Timeout: 1, Ignored: 2 }, true, '100.0 %  4 of 4 killed, 1 by timeout, 2 ignored'],
   [{ Killed: 1, RuntimeError: 1 }, false, ' 50.0 %  1 of 2 killed'],
+  [{ Killed: 1, NoCoverage: 1, Wording: 3 }, false, ' 50.0 %  1 of 2 killed, 3 excluded as wording'],
 ];
 for (const [counts, passed, text] of scores)
   test(`${passed ? 'passes' : 'fails'} an area with the mutants ${JSON.stringify(counts)}`, () => {
@@ -32,4 +35,25 @@ test('selects an area by its full name, file name or folder', () => {
     words.map((word) => matchesArea({ name: 'gates/admission' }, word)),
     [true, true, true, false, false],
   );
+});
+
+test('treats sentences as wording, but not codes, paths or separators', () => {
+  const texts = ['check the console of ', ' is down', 'window.closed', 'plans/', ', ', ' ', ''];
+  assert.deepEqual(texts.filter(isWording), ['check the console of ', ' is down']);
+});
+
+test('excludes wording in the engine, but not in the gates', () => {
+  const excludesWording = (name: string) => listAreas().find((area) => area.name === name)?.excludesWording;
+  const names = ['engine/safety/time-left', 'engine/planning/approval', 'engine/steps/failures', 'gates/admission'];
+  assert.deepEqual(names.map(excludesWording), [true, true, true, false]);
+});
+
+test('lists extra tests only for areas, files and scenarios that exist', () => {
+  const areas = listAreas().map(({ name }) => name);
+  const exists = (name: string) => existsSync(new URL(isTestFile(name) ? `../${name}` : `scenarios/${name}`, import.meta.url));
+  const missing = Object.entries(extraTestsByArea).flatMap(([area, tests]) => [
+    ...(areas.includes(area) ? [] : [area]),
+    ...tests.filter((name) => !exists(name)),
+  ]);
+  assert.deepEqual(missing, []);
 });
