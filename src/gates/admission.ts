@@ -112,6 +112,7 @@ export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
   }
   if (run !== undefined && mustStayDrained(trigger, run)) return { kind: 'needs-operator' };
   // A run that already has a plan may resume, because it rechecks the maintenance window and any blocking problems before each machine.
+  // Whatever it plans again goes through `admitPlanRevision`.
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
 

@@ -84,8 +84,12 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
   return { level: getPauseLevel(event), text: toSingleLine(describePause(event, machine)) };
 }
 
-/** Returns true for a step that finished without details. Such an event is not logged, because the start of the next step implies it. */
+/**
+ * Returns true for an event that is not logged: a step that finished without details, which the start of the next step implies, and a
+ * revision that adds nothing to the plan.
+ */
 export function isRedundantLogEvent(event: RunEvent): boolean {
+  if (event.type === 'plan.revised') return event.added.length === 0;
   return event.type === 'step.done' && event.how === 'ran' && (event.detail ?? '') === '';
 }
 
@@ -113,6 +117,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return describeWave(event, state, getStepKindWithoutStage);
     case 'plan.made':
       return info(`plan: ${formatPlanOrder(event.plan)}`);
+    case 'plan.revised':
+      return info(['plan revised', ...event.added].join('; '));
     case 'step.started':
       return info(`${event.step}: started (${event.why})`);
     case 'step.retried':

@@ -139,6 +139,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'guest.arrived':
     case 'guest.stays':
     case 'node.done':
+    case 'plan.revised':
     case 'ceph.done':
     case 'warned':
       return undefined;

@@ -337,7 +337,7 @@ test('run shows the plan, prompts, and starts only after a yes', async () => {
     'plan {"nodes":["pve2"]}',
     'Start this run? [y/N] ',
     'readRuns',
-    'startService {"nodes":["pve2"]}',
+    'startService {"nodes":["pve2"],"plan":"4cc1b19515a6"}',
     'followRun',
   ]);
   assert.match(out, /^nodes, one at a time[^]*2 nodes patched in 6 min 43 s/);

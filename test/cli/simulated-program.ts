@@ -380,7 +380,10 @@ export class SimulatedProgram {
 function listForwardedOptions(request: string): readonly string[] {
   return request
     .split(' ')
-    .filter((word, index, words) => word === '--now' || [word, words[index - 1]].some((one) => one === '--accept' || one === '--drain'));
+    .filter(
+      (word, index, words) =>
+        word === '--now' || [word, words[index - 1]].some((one) => ['--accept', '--drain', '--plan'].includes(one ?? '')),
+    );
 }
 
 function stream(write: (text: string) => void): NodeJS.WriteStream {

@@ -69,6 +69,13 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [{ type: 'steps.planned', wave: 'after:pve2', steps: [step('pve2', 'rejoin')] }, 'info', 'pve2, after its upgrade: rejoin'],
     [{ type: 'steps.planned', wave: 'balancer-off', steps: [] }, 'info', 'balancer-off: nothing to do'],
   ],
+  'plan.revised': [
+    [
+      { type: 'plan.revised', plan: { takenAtMs: 0, tracks: [], left: [] }, added: ['pve2: is rebooted', 'pve2: shuts down vm 101 (db)'] },
+      'info',
+      'plan revised; pve2: is rebooted; pve2: shuts down vm 101 (db)',
+    ],
+  ],
   'ceph.done': [
     [{ type: 'ceph.done', node: 'pve2', restarted: 1, left: [] }, 'info', 'pve2: restarted 1 Ceph daemon'],
     [

@@ -126,7 +126,9 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
   }
   // Starting the service would resume a run that has paused while the prompt was open.
   refuseIfBlocked(session, await findBlockingRun(actions), json === true);
-  await actions.startService({ nodes: node, ...omitUndefined({ plan: approved, ignoreWindows: now }) });
+  // With --yes, nobody has read the plan, so the run is free to plan again like a scheduled one.
+  const confirmed = yes ? approved : computePlanDigest(plan);
+  await actions.startService({ nodes: node, ...omitUndefined({ plan: confirmed, ignoreWindows: now }) });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
 

@@ -4,20 +4,31 @@ import { listMachinesDisruptedByStep } from '../../gates/disrupted-machines.ts';
 import { doesHookApply } from '../../gates/hooks.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { MachinePlan, NodePlan, Plan } from '../../model/plan/plan.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/run/hook.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
-/**
- * Lists the hooks that the plan will run, each with the names of the machines it applies to. The names are sorted, because the cluster
- * reports its guests in no fixed order.
- */
 export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Config): readonly PlannedHook[] {
+  const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((turn): readonly Step[] => turn.steps);
+  return listHooksOfSteps(steps, plan, cluster, config);
+}
+
+/**
+ * Lists the hooks of the whole run and of these steps, each with the names of the machines it applies to. The names are sorted, because the
+ * cluster reports its guests in no fixed order.
+ */
+export function listHooksOfSteps(
+  steps: readonly Step[],
+  plan: Plan,
+  cluster: ClusterState,
+  config: Config,
+  includes: (subject: HookSubject) => boolean = () => true,
+): readonly PlannedHook[] {
   const hooks = Object.entries(config.hooks);
   if (hooks.length === 0) return [];
-  const turns = [...plan.tracks, ...(plan.machines ?? [])];
-  const all = [wholeRunSubject, ...turns.flatMap((turn) => listSubjects(turn, plan, cluster, config))];
+  const all = [wholeRunSubject, ...listSubjects(steps, plan, cluster, config)].filter(includes);
   return hooks.flatMap(([name, settings]) => {
     const { before, after } = settings;
     const titles = new Set(all.filter((subject) => doesHookApply(settings, subject)).map(({ title }) => title));
@@ -32,10 +43,10 @@ export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Conf
 export function markMachineWithHooks(machine: PlannedMachine, plan: Plan, cluster: ClusterState, config: Config): PlannedMachine {
   const hooks = Object.values(config.hooks);
   if (hooks.length === 0) return machine;
-  const hasHooks = listSubjects(machine, plan, cluster, config).some((subject) => hooks.some((hook) => doesHookApply(hook, subject)));
+  const hasHooks = listSubjects(machine.steps, plan, cluster, config).some((subject) => hooks.some((hook) => doesHookApply(hook, subject)));
   return hasHooks ? { ...machine, alone: true, hasHooks } : machine;
 }
 
-function listSubjects({ steps }: NodePlan | MachinePlan, plan: Plan, cluster: ClusterState, config: Config): readonly HookSubject[] {
+function listSubjects(steps: readonly Step[], plan: Plan, cluster: ClusterState, config: Config): readonly HookSubject[] {
   return steps.flatMap((step) => listMachinesDisruptedByStep(step, cluster, plan, config));
 }

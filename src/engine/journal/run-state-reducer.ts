@@ -121,6 +121,8 @@ function reduceEvent(
     }
     case 'plan.made':
       return { plan: event.plan, ...omitUndefined({ findings: event.findings }) };
+    case 'plan.revised':
+      return { plan: event.plan };
     case 'step.started': {
       const old = getPlannedStep(steps, event.step);
       steps.set(event.step, { status: 'in-flight', ...toStepStateBase(old), startedAtMs: at, remembered: event.remembered });

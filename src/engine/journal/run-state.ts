@@ -23,6 +23,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly paused?: RecordedPause;
   /** True if the run waited for a later maintenance window, so the available packages may have changed since it was planned. */
   readonly waitedForWindow?: true;
+  /** True if the timer has resumed the run at least once. */
+  readonly resumedByTimer?: true;
   /** The time at which a drain run reported its node as safe to work on. It stays set after `proxroll undrain`. */
   readonly drainedAtMs?: number;
   readonly pauses: readonly TimeInterval[];
@@ -127,7 +129,7 @@ export function getStepRecoveryData(
 }
 
 /**
- * Returns true if the run paused until the next maintenance window and should now install the latest packages. A run with an approved plan
+ * Returns true if the run paused until the next maintenance window and should now look for the latest packages. A run with an approved plan
  * keeps its planned packages.
  */
 export function shouldReplanWithNewPackages({ paused, approved }: Pick<RunState, 'paused' | 'approved'>): boolean {

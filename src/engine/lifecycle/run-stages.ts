@@ -22,7 +22,13 @@ import { isMachineStep } from '../../model/plan/step.ts';
 import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
 import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import type { RunContext } from '../run-context.ts';
-import { patchStageMachines, isMachineFinishedOrSkipped, executeMachineStep } from '../machines/machine-turns.ts';
+import {
+  hasAnyNodeTurnBegun,
+  hasTurnBegun,
+  patchStageMachines,
+  isMachineFinishedOrSkipped,
+  executeMachineStep,
+} from '../machines/machine-turns.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
@@ -30,10 +36,14 @@ import type { Runtime, MachinePatchStage } from '../runtime.ts';
 import { shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
 import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
-import { listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
+import { listHooksOfSteps, listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
 import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
+import { isRunBoundToPlan } from '../../gates/plan-revision.ts';
+import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
+import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../planning/admit-revision.ts';
+import { withDisruptedGuests } from '../planning/disrupted-guests.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 
 /**
@@ -53,6 +63,7 @@ export async function runAllStages(
   // The hooks with `for: run` normally run before planning, so that they can power on machines that the plan should include. If the run
   // needs an approved plan, they run only after the plan has been found to match, because the approval also covers the hooks.
   const awaitsAdmission = !isPlanned && context.state().approved !== undefined;
+  if (isPlanned) await admitConfiguredHooks(context);
   if (!awaitsAdmission) await runHooksBeforeRun(context);
   const [ready, refreshed] = await Promise.allSettled([
     nodes.prepare(context, wasPaused),
@@ -62,8 +73,13 @@ export async function runAllStages(
   if (refreshed.status === 'rejected') throw refreshed.reason;
   if (!isPlanned) await planRun(ready.value);
   if (awaitsAdmission) await runHooksBeforeRun(context);
-  for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
+  // The guests are left alone once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
+  if (!hasAnyNodeTurnBegun(context)) {
+    if (getAdmittedPlan(context).machines?.some(({ beforeNodes }) => beforeNodes) === true) await replanMachinesInLaterWindow(context);
+    for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
+  }
   await nodes.execute(context, wasPaused);
+  await replanMachinesInLaterWindow(context);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
   // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
   await revertTemporaryChanges(
@@ -123,28 +139,85 @@ export async function buildFullPlan(
   only: readonly string[],
   over: ReadonlySet<string> = new Set(),
 ): Promise<Plan> {
-  const plan = runtime.stages.nodes.plan(cluster, runtime.config, only);
-  // A run that only reboots installs nothing on other machines.
-  const planned =
-    only.length > 0 || runtime.config.upgrade === 'none'
-      ? []
-      : await queryAllNonNodeStages(runtime, (stage) => stage.plan(runtime, cluster));
-  const others = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
-  const machines = others
-    .flatMap((other) => other.machines)
-    .filter(({ node }) => !over.has(node))
-    .map((machine) => markMachineWithHooks(machine, plan, cluster, runtime.config));
+  const { config, stages } = runtime;
+  const nodes = stages.nodes.plan(cluster, config, only);
+  const plan = { ...nodes, tracks: nodes.tracks.map((nodePlan) => withDisruptedGuests(nodePlan, nodes, cluster, config)) };
+  const others = await planMachines(runtime, cluster, only, plan, (machine) => !over.has(machine));
   const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
   const full: Plan = {
     ...plan,
-    ...(machines.length === 0 ? {} : { machines: markGuestsToPatchBeforeNodes(machines, plan) }),
-    left: [...plan.left, ...empty, ...others.flatMap((other) => other.left)].map((left) => ({
-      ...left,
-      why: toSingleLine(left.why, maxReasonLength),
-    })),
+    ...(others.machines.length === 0 ? {} : { machines: others.machines }),
+    left: [...[...plan.left, ...empty].map(shortenSkipReason), ...others.left],
   };
-  const hooks = listPlannedHooks(full, cluster, runtime.config);
+  const hooks = listPlannedHooks(full, cluster, config);
   return hooks.length === 0 ? full : { ...full, hooks };
+}
+
+/**
+ * Plans the stages that follow the node stage.
+ *
+ * @param plan - The nodes that are still to be patched.
+ */
+async function planMachines(
+  runtime: Runtime,
+  cluster: ClusterState,
+  only: readonly string[],
+  plan: Plan,
+  isWanted: (machine: string) => boolean,
+): Promise<Required<Pick<Plan, 'machines' | 'left'>>> {
+  const { config } = runtime;
+  // A run that only reboots installs nothing on other machines.
+  const planned =
+    only.length > 0 || config.upgrade === 'none' ? [] : await queryAllNonNodeStages(runtime, (stage) => stage.plan(runtime, cluster));
+  const results = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
+  const machines = results
+    .flatMap((result) => result.machines)
+    .filter(({ node }) => isWanted(node))
+    .map((machine) => markMachineWithHooks(machine, plan, cluster, config));
+  return {
+    machines: markGuestsToPatchBeforeNodes(machines, plan).map((machine) => withDisruptedGuests(machine, plan, cluster, config)),
+    left: results.flatMap(({ left }) => left).map(shortenSkipReason),
+  };
+}
+
+function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
+  return { ...skipped, why: toSingleLine(skipped.why, maxReasonLength) };
+}
+
+/**
+ * Plans the guests and machines that the run has not begun again, because their updates may be days newer than the plan. A run that is bound
+ * to its plan takes on no further machine.
+ *
+ * @throws PauseError if the new plans are not admitted.
+ */
+async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
+  const { config, stages } = context.runtime;
+  const state = context.state();
+  if (state.waitedForWindow !== true) return;
+  const plan = getAdmittedPlan(context);
+  // Only the stages that have package lists can fall behind a repository.
+  const later = stages.later.filter((stage) => stage.refresh !== undefined);
+  const planned = plan.machines?.map(({ node }) => node) ?? [];
+  const begun = new Set([...state.nodesDone.map(({ node }) => node), ...planned.filter((node) => hasTurnBegun(node, context))]);
+  const isWanted = (machine: string) => !begun.has(machine) && (planned.includes(machine) || !isRunBoundToPlan(state, config));
+  const remaining = { ...plan, tracks: plan.tracks.filter(({ node }) => !begun.has(node)) };
+  const cluster = await context.refreshClusterState();
+  // Without the list of guests, every guest would drop out of the plan. The old plans are safe, because an upgrade checks its packages.
+  if (!cluster.guests.known) return;
+  const fresh = await planMachines({ ...context.runtime, stages: { ...stages, later } }, cluster, state.only, remaining, isWanted);
+  const revised = replaceMachinePlans(
+    plan,
+    fresh,
+    later.map(({ name }) => name),
+    begun,
+  );
+  const hooks = listHooksOfSteps(
+    fresh.machines.flatMap(({ steps }) => steps),
+    revised,
+    cluster,
+    config,
+  );
+  await admitRevisedPlan(addHooks(revised, hooks), context);
 }
 
 /** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */

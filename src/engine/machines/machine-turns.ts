@@ -35,9 +35,7 @@ type StagePhase = 'before-nodes' | 'after-nodes';
  * other machines has ended.
  */
 export async function patchStageMachines(stage: MachinePatchStage, context: RunContext, phase: StagePhase): Promise<void> {
-  const { plan, waves } = context.state();
-  // This phase is skipped once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
-  if (phase === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
+  const { plan } = context.state();
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
   const restarts = createSemaphore(1);
@@ -154,7 +152,11 @@ async function skipMachine({ stage, node }: MachinePlan, why: string, context: R
   await context.record({ type: 'node.done', node, stage, packages: 0, rebooted: false, failed: true, left });
 }
 
-function hasTurnBegun(machine: string, context: RunContext): boolean {
+export function hasAnyNodeTurnBegun(context: RunContext): boolean {
+  return context.state().waves.some(({ wave }) => wave.startsWith('before:'));
+}
+
+export function hasTurnBegun(machine: string, context: RunContext): boolean {
   return context.state().waves.some(({ wave }) => wave === `turn:${machine}`);
 }
 

@@ -72,20 +72,23 @@ export async function deleteUsedApproval(runtime: Runtime, state: RunState, trig
 }
 
 function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
+  // A drain patches nothing, so the timer's approval stays valid.
+  if (state.manualNode !== undefined) return false;
   return state.approved !== undefined || triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, state), config);
 }
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {
   const { runtime } = context;
-  const { only, rebootOnly } = context.state();
+  const { only, rebootOnly, manualNode } = context.state();
   const request = {
     nodes: only,
     ...omitUndefined({ stages: runtime.onlyStages, renew: runtime.renew }),
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
+  const restart = `review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
   return new PauseError('plan.moved', {
     what: `the cluster has changed since plan ${requested} was approved`,
     seen: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
-    next: `proxroll cancel; review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
+    next: `proxroll cancel; ${manualNode === undefined ? restart : `then: proxroll drain ${manualNode}`}`,
   });
 }

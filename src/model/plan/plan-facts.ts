@@ -9,6 +9,7 @@ import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import { formatBytes, pluralize } from '../text/format.ts';
 import { formatTruncatedList } from '../text/truncated-list.ts';
+import { describeGuestDisruption, listAdditionalDisruptedGuests, listDisruptedGuests } from './disrupted-guests.ts';
 import type { MachinePlan, NodePlan, Plan } from './plan.ts';
 import {
   fastRebootLabels,
@@ -55,7 +56,8 @@ function listPlanFacts({ tracks, machines = [], left, hooks = [] }: Plan): reado
   ];
 }
 
-function listNodeFacts({ steps, set, rebootReasons, drained, guests }: NodePlan): readonly MachineFact[] {
+function listNodeFacts(nodePlan: NodePlan): readonly MachineFact[] {
+  const { steps, set, rebootReasons, drained, guests } = nodePlan;
   const reboots: MachineFact = { data: ['reboot'], what: `reboots: ${rebootReasons.join('; ')}`, followsUpdates: true };
   return [
     createStepsFact(steps.map(({ kind }) => kind)),
@@ -70,6 +72,10 @@ function listNodeFacts({ steps, set, rebootReasons, drained, guests }: NodePlan)
       data: ['guest', title, way, memoryBytes],
       what: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
       exactly: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${memoryBytes} bytes`}`,
+    })),
+    ...listAdditionalDisruptedGuests(nodePlan).map((guest) => ({
+      data: ['disrupts', guest.title, guest.effect],
+      what: describeGuestDisruption(guest),
     })),
   ];
 }
@@ -86,22 +92,17 @@ function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFa
  * Lists the parts of a machine's plan that an approval covers. Nothing extra is listed for a certificate, because the machine's name
  * identifies the certificate and the steps show whether it is renewed.
  */
-function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFact[] {
+function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
+  const { steps, gets, set } = machinePlan;
   const { device, exporter } = steps[0] ?? {};
   return [
     createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind))),
     ...(device === undefined ? [] : listDeviceFacts(device, gets)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
-    ...steps.flatMap(listDependantFacts),
+    ...listDisruptedGuests(machinePlan).map((guest) => ({ data: ['dependant', guest.title], what: describeGuestDisruption(guest) })),
     ...steps.flatMap(listUpdateCommandFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),
   ];
-}
-
-/** Lists the guests that the step shuts down. They are sorted, because the cluster reports its guests in no fixed order. */
-function listDependantFacts({ kind, dependants = [] }: MachineStep): readonly MachineFact[] {
-  if (getStepKindWithoutStage(kind) !== 'shut-guests') return [];
-  return [...dependants].sort((a, b) => a.vmid - b.vmid).map(({ title }) => ({ data: ['dependant', title], what: `shuts down ${title}` }));
 }
 
 function listUpdateCommandFacts({ updateCommand }: MachineStep): readonly MachineFact[] {

@@ -31,6 +31,8 @@ export interface NodePlan {
   /** True if the node is drained before its packages are upgraded. */
   readonly drained: boolean;
   readonly guests: readonly GuestEvacuation[];
+  /** Every guest that is stopped or restarted for this node, wherever it runs. Use `listDisruptedGuests` to read it. */
+  readonly disrupts?: readonly DisruptedGuest[];
   /**
    * The migrations that drain the node. Migrations that free memory on the target nodes come first, so that the node's own guests fit there
    * afterwards. The list is missing if no way to place all guests was found.
@@ -46,6 +48,8 @@ export interface MachinePlan {
   readonly stage: string;
   readonly node: string;
   readonly steps: readonly MachineStep[];
+  /** The other guests that are stopped or restarted for this machine. Use `listDisruptedGuests` to read it. */
+  readonly disrupts?: readonly DisruptedGuest[];
   /** The machine's position in the patch order. Machines with a lower number are patched first, and machines without a number come last. */
   readonly wave?: number;
   /** True if the guest is upgraded before the nodes are, because patching its node restarts the guest anyway. */
@@ -81,6 +85,13 @@ export function listGuestsLeavingBeforeUpgrade({ steps, guests }: Pick<NodePlan,
 
 export function isEmptyPlan({ tracks, machines = [] }: Plan): boolean {
   return tracks.length === 0 && machines.length === 0;
+}
+
+export interface DisruptedGuest {
+  readonly vmid: number;
+  readonly title: string;
+  /** `restart` is a short interruption, such as a container's migration. `stop` lasts until the node or storage server is back. */
+  readonly effect: 'restart' | 'stop';
 }
 
 export interface GuestEvacuation {

@@ -26,7 +26,7 @@ export type RunEvent =
       readonly only: readonly string[];
       /** The stages selected with `--stage`. All stages run if it is missing. */
       readonly stages?: readonly string[];
-      /** The digest of the approved plan. The run executes no other plan. */
+      /** The digest of the plan that was approved or confirmed. The run pauses instead of doing more than that plan. */
       readonly approved?: string;
       /**
        * Set if the systemd timer started the run. It is missing if a user started the run, and in journals written by 0.3.0 and earlier.
@@ -67,6 +67,7 @@ export type RunEvent =
       readonly accepted?: readonly AcceptedFinding[];
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
+      readonly resumedByTimer?: true;
     }
   | {
       readonly type: 'steps.planned';
@@ -82,6 +83,8 @@ export type RunEvent =
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
+  /** The run has planned again, and `plan` replaces its plan. `added` describes what it does beyond that plan, apart from other packages. */
+  | { readonly type: 'plan.revised'; readonly plan: Plan; readonly added: readonly string[] }
   /**
    * This event is written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out
    * whether the step took effect.

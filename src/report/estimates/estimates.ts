@@ -4,6 +4,7 @@
  * If a step has run far longer than usual, no estimate is given for that step or any later one, because a wrong estimate is worse than no
  * estimate.
  */
+import { listAdditionalDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
@@ -96,14 +97,20 @@ export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunStat
   const stats = buildStepDurationStats(earlierRuns);
   const estimateRange = (steps: readonly Step[], from: number, to: number) =>
     sumMedianDurations(steps.slice(from, to), { plan }, stats) ?? 'unknown';
-  const nodeDowntimes = plan.tracks.flatMap(({ steps, guests, rebootReasons }) => {
+  const nodeDowntimes = plan.tracks.flatMap((nodePlan) => {
+    const { steps, guests, rebootReasons } = nodePlan;
     const stopped = Math.max(findStepIndex(steps, 'drain'), findStepIndex(steps, 'stop-guests')) + 1;
-    return guests.flatMap(({ title, way, restarts }): readonly EstimatedDowntime[] => {
+    const additional = listAdditionalDisruptedGuests(nodePlan).map(({ title, effect }): EstimatedDowntime => ({
+      title,
+      for: effect === 'restart' ? 'restart' : estimateRange(steps, stopped, findStepIndex(steps, 'return')),
+    }));
+    const evacuated = guests.flatMap(({ title, way, restarts }): readonly EstimatedDowntime[] => {
       if (isShutdownMethod(way)) return [{ title, for: estimateRange(steps, stopped, findStepIndex(steps, 'return')) }];
       if (way === 'leave' && rebootReasons.length > 0)
         return [{ title, for: estimateRange(steps, findStepIndex(steps, 'reboot'), findStepIndex(steps, 'return')) }];
       return restarts === true ? [{ title, for: 'restart' }] : [];
     });
+    return [...evacuated, ...additional];
   });
   const machineDowntimes = (plan.machines ?? []).flatMap(({ node, steps }) =>
     steps.flatMap(({ kind, guest, dependants = [] }, index): readonly EstimatedDowntime[] => {

@@ -4,10 +4,12 @@ import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
+import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { PlanDifference } from '../../model/plan/plan-facts.ts';
 import {
   isEmptyPlan,
   isSkippedAsUpToDate,
+  type DisruptedGuest,
   type GuestEvacuation,
   type MachinePlan,
   type Plan,
@@ -15,12 +17,7 @@ import {
   type NodePlan,
 } from '../../model/plan/plan.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
-import {
-  listFastRebootRejectionReasons,
-  listPlannedCephRestarts,
-  fastRebootLabels,
-  getStepKindWithoutStage,
-} from '../../model/plan/step.ts';
+import { listFastRebootRejectionReasons, listPlannedCephRestarts, fastRebootLabels } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
@@ -111,10 +108,9 @@ export function describeNodePlan(
   return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], listUnmovableGuests(nodePlan, tracks), stats) };
 }
 
-export function describeMachinePlan({ node, steps, gets, note }: MachinePlan): MachinePlanDescription {
-  const stopped = steps
-    .flatMap(({ kind, dependants = [] }) => (getStepKindWithoutStage(kind) === 'shut-guests' ? dependants : []))
-    .map(({ title }) => title);
+export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
+  const { node, gets, note } = machinePlan;
+  const stopped = listDisruptedGuests(machinePlan).map(({ title }) => title);
   return {
     node,
     facts: [...gets, ...formatLabelledNames('stopped during the update: ', stopped), ...(note === undefined ? [] : [note])],
@@ -158,6 +154,7 @@ function listNodeFacts(
       { ...nodePlan, guests: nodePlan.guests.filter((guest) => !unmovable.includes(guest)) },
       describeMigrationTargets(nodePlan),
     ),
+    ...describeAdditionalDisruptions(nodePlan),
     ...formatLabelledNames(
       'cannot move: ',
       unmovable.map(({ title }) => title),
@@ -208,6 +205,16 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
     ...formatLabelledNames(`stopped ${describeShutdownPeriod({ steps })}: `, titles('shutdown', 'ha-stop')),
     ...formatLabelledNames('may go down with the node: ', titles('leave')),
     ...formatLabelledNames('prevents the reboot: ', titles('block')),
+  ];
+}
+
+function describeAdditionalDisruptions(nodePlan: NodePlan): readonly string[] {
+  const guests = listAdditionalDisruptedGuests(nodePlan);
+  const titles = (wanted: DisruptedGuest['effect']) => guests.filter(({ effect }) => effect === wanted).map(({ title }) => title);
+  const also = nodePlan.guests.length === 0 ? '' : 'also ';
+  return [
+    ...formatLabelledNames(`${also}restarted: `, titles('restart')),
+    ...formatLabelledNames(`${also}stopped ${describeShutdownPeriod(nodePlan)}: `, titles('stop')),
   ];
 }
 

@@ -22,8 +22,9 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'plan.moved': {
     means:
-      'A node would now get different packages than planned, because a repository has changed. If the run was started with `--plan`, the cause can also be a change in the cluster just before the start.',
-    fix: '`proxroll plan` shows what would happen now. Set `moved_packages: go-on` to accept the change, or run `proxroll cancel` and start a new run.',
+      'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down.',
+    fix: 'The pause lists the differences and an id. To continue with exactly these, run `proxroll resume --accept ID`. Otherwise undo the change and resume, or run `proxroll cancel`. `moved_packages: go-on` accepts other packages in every run.',
+    more: 'No id is offered if the cluster changed before the run had begun its work, or if the upgrade would now remove further packages or install another release. Cancel the run and start a new one.',
   },
   'first-node.done': {
     means:
@@ -163,7 +164,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'window.closed': {
     means: 'There is not enough time to patch the next node before the maintenance window closes. No node is offline.',
     fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window. To continue right away: `proxroll resume --now`.',
-    more: 'When the run continues in the next window, it installs the updates that are available at that time. A run that was approved with `--plan` installs only the approved packages instead, and pauses if they have changed.',
+    more: 'When the run continues in the next window, it installs the updates that are available at that time. That includes guests and other machines. A run whose plan was confirmed or approved installs only the planned packages instead, and pauses if they have changed.',
   },
   'run.deadline': {
     means: 'There is not enough time to patch the next node within the time limit for the whole run (`deadlines.run`). No node is offline.',

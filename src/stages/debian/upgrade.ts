@@ -16,6 +16,7 @@ import { readPackageState, clearPackageCache } from '../../clients/apt/package-s
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { isPackageSubset, diffPackageSets, getPackageSetFingerprint, type PackageSet } from '../../model/packages/package-set.ts';
@@ -25,6 +26,8 @@ import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/ru
 import type { StepHandler } from '../../engine/steps/step-handler.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { SingleUseStepCache } from '../../engine/steps/step-cache.ts';
+import { admitRevisedPlan, getAdmittedPlan } from '../../engine/planning/admit-revision.ts';
+import { reviseNodePlan } from '../../model/plan/revise-plan.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';
@@ -97,25 +100,7 @@ export const createAptUpgradeHandler = (
     // The node may have rebooted since it was drained.
     assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
     const now = unwrapQueryResultOrThrow(pending);
-    if (!isPackageSubset(now, set)) {
-      const { added } = diffPackageSets(set, now);
-      // New removals and release upgrades are never accepted here, because they are only checked during planning.
-      const removesMore = now.removals.some((name) => !set.removals.includes(name));
-      const isAccepted = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
-      if (isAccepted)
-        await context.record({
-          type: 'warned',
-          subject: node,
-          what: `the available updates differ from the plan; added: ${added}`,
-          next: '',
-        });
-      else
-        throw new PauseError('plan.moved', {
-          what: `the pending updates on ${node} have changed since the plan was made`,
-          seen: `added: ${added}`,
-          next: 'run proxroll cancel, then start a new run, which will include the current updates',
-        });
-    }
+    if (!isPackageSubset(now, set)) await admitChangedPackages(step, now, context);
     const again = listPackagesToReinstall(unfinished, set);
     // Packages that are already installed are not reinstalled.
     const chosen = again.length === 0 ? set.chosen : set.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
@@ -194,6 +179,30 @@ export const createAptUpgradeHandler = (
     reason: { what: `the upgrade of ${node} did not finish in time`, seen, next: (retry) => `${next}: ${retry}` },
   }),
 });
+
+/**
+ * Handles packages that have appeared since the machine's steps were planned.
+ *
+ * @throws PauseError if the run may not install them.
+ */
+async function admitChangedPackages({ node, set }: UpgradeTarget, now: PackageSet, context: RunContext): Promise<void> {
+  const { added } = diffPackageSets(set, now);
+  // New removals and release upgrades are never accepted here, because they are only checked during planning.
+  const needsChecks = now.removals.some((name) => !set.removals.includes(name)) || findReleaseUpgrades(now).length > 0;
+  if (!needsChecks && mayInstallOtherPackages(context.state(), context.runtime.config))
+    return context.record({ type: 'warned', subject: node, what: `the available updates differ from the plan; added: ${added}`, next: '' });
+  // Only a node's pause can be accepted, because the run continues without any other machine.
+  if (!needsChecks && context.state().plan?.tracks.some((nodePlan) => nodePlan.node === node) === true)
+    return admitRevisedPlan(
+      reviseNodePlan(getAdmittedPlan(context), node, (nodePlan) => ({ ...nodePlan, set: { ...set, ...now } })),
+      context,
+    );
+  throw new PauseError('plan.moved', {
+    what: `the pending updates on ${node} have changed since the plan was made`,
+    seen: `added: ${added}`,
+    next: 'run proxroll cancel, then start a new run, which will include the current updates',
+  });
+}
 
 interface PreUpgradeState {
   readonly job: SystemdJobState;

@@ -1,5 +1,6 @@
 /** Works out which nodes and guests a plan or a run affects. */
 import type { GuestKind } from '../../model/guests/guest.ts';
+import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { shouldReplanWithNewPackages, type RunState } from '../../engine/journal/run-state.ts';
 
@@ -30,8 +31,8 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
   // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.
   if (tracks.length === 0 && machines.length === 0) return 'cluster';
   const moved = tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
-  const stopped = machines.flatMap(({ steps }) => steps.flatMap(({ dependants = [] }) => dependants));
-  return { nodes: tracks.map(({ node }) => node), guests: [...moved, ...stopped].map(({ vmid }) => vmid), patchedGuests };
+  const disrupted = [...tracks, ...machines].flatMap(listDisruptedGuests);
+  return { nodes: tracks.map(({ node }) => node), guests: [...new Set([...moved, ...disrupted].map(({ vmid }) => vmid))], patchedGuests };
 }
 
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
@@ -41,6 +42,8 @@ export function getRunPermissionScope(
   // The scope is the whole cluster if the run will make a new plan when it resumes, as it does after waiting for the next maintenance
   // window.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
+  // A plan saved by 0.4.0 or earlier does not say which guests on other nodes the run will shut down.
+  if (state.plan?.tracks.some(({ disrupts }) => disrupts === undefined) === true) return 'cluster';
   const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;
   const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? item.vmid : []));

@@ -4,6 +4,7 @@
  * Logs, findings, reasons and error messages can name any machine in any wording, so they cannot be filtered reliably. These views leave them
  * out, and are built only from names, counts and states that belong to a node or guest that the account may audit.
  */
+import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { countSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
@@ -149,11 +150,16 @@ function renderPlanMachines({ tracks, machines = [], manualNode }: Plan, permiss
     if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
     return { name: machine.node, text: machine.set === undefined ? 'is updated' : countPackages(machine.set) };
   });
+  const additional = tracks.flatMap((nodePlan) =>
+    listAdditionalDisruptedGuests(nodePlan)
+      .filter(({ vmid }) => mayAuditGuest(permissions, vmid))
+      .map(({ title, effect }) => ({ name: title, text: `is ${effect === 'stop' ? 'shut down' : 'restarted'} while a node is patched` })),
+  );
   const stopped = machines
-    .flatMap(({ steps }) => steps.flatMap(({ dependants = [] }) => dependants))
+    .flatMap(listDisruptedGuests)
     .filter(({ vmid }) => mayAuditGuest(permissions, vmid))
     .map(({ title }) => ({ name: title, text: 'is shut down while its storage is updated' }));
-  return markup`${renderList('Nodes', nodes)}${renderList('Guests', removeDuplicates([...moved, ...patched, ...stopped]))}`;
+  return markup`${renderList('Nodes', nodes)}${renderList('Guests', removeDuplicates([...moved, ...additional, ...patched, ...stopped]))}`;
 }
 
 function removeDuplicates(lines: readonly Line[]): readonly Line[] {

@@ -13,7 +13,10 @@ const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
 });
 const move = (vmid: number) => ({ vmid, title: '', from: 'pve3', to: 'pve1', bytes: 0 });
 const empty: Plan = { takenAtMs: 0, tracks: [], left: [] };
-const container = machine({}, { guest: { kind: 'lxc', vmid: 400 }, dependants: [{ kind: 'qemu', vmid: 401, title: '' }] });
+const container = machine(
+  {},
+  { kind: 'machines:shut-guests', guest: { kind: 'lxc', vmid: 400 }, dependants: [{ kind: 'qemu', vmid: 401, title: '' }] },
+);
 
 for (const [title, given, expected] of [
   ['an unknown plan', undefined, 'cluster'],
@@ -24,6 +27,11 @@ for (const [title, given, expected] of [
     { ...empty, tracks: [track('pve1', { out: [move(301)], back: [move(302)] })] },
     { nodes: ['pve1'], guests: [301, 302], patchedGuests: [] },
   ],
+  [
+    'a plan that shuts down a guest on another node',
+    { ...empty, tracks: [track('pve1', { disrupts: [{ vmid: 303, title: '', effect: 'stop' }] })] },
+    { nodes: ['pve1'], guests: [303], patchedGuests: [] },
+  ],
   ['a plan of one guest', { ...empty, machines: [container] }, { nodes: [], guests: [401], patchedGuests: [{ kind: 'lxc', vmid: 400 }] }],
   ['a plan with a machine that is not a guest', { ...plan, machines: [container, machine({})] }, 'cluster'],
 ] as const)
@@ -31,12 +39,13 @@ for (const [title, given, expected] of [
 
 const paused = toRunState(untilPaused);
 const pause = { atMs: 0, what: '', seen: '', next: '' };
-const onPve1 = { plan: { ...empty, tracks: [track('pve1')] }, loans: [], guests: [] };
+const onPve1 = { plan: { ...empty, tracks: [track('pve1', { disrupts: [] })] }, loans: [], guests: [] };
 const withGuests = (...guests: readonly number[]) => ({ nodes: ['pve1'], guests, patchedGuests: [] });
 
 for (const [title, state, expected] of [
   ['an unknown run', undefined, 'cluster'],
   ['a run without a plan', toRunState([began]), 'cluster'],
+  ['a run whose plan is from an earlier release', { ...onPve1, plan: { ...empty, tracks: [track('pve1')] } }, 'cluster'],
   ['a run that has touched nothing yet', onPve1, withGuests()],
   ['a run that has moved guests beyond its plan', { ...onPve1, guests: paused.guests }, withGuests(101, 200)],
   ['a run with temporary changes', { ...onPve1, loans: paused.loans }, withGuests(101)],

@@ -67,7 +67,7 @@ function buildDrainPlan(manualNode: string, cluster: ClusterState, config: Confi
   return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(tracks, cluster, config), left: [], manualNode };
 }
 
-function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
+export function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
   const first = planStepsUpToManualMaintenance(name, cluster);
   return {
     node: name,

@@ -1,17 +1,9 @@
 /** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
 import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
-import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { PauseError } from '../../../model/run/pause.ts';
-import {
-  stripArchitecture,
-  isPackageChangePending,
-  diffPackageSets,
-  getPackageSetFingerprint,
-  type PackageSet,
-} from '../../../model/packages/package-set.ts';
+import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
@@ -38,6 +30,8 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
+import { admitNodeSteps } from '../../../engine/planning/admit-revision.ts';
+import { admitNodePlan, admitResumedSteps } from './admit-turn.ts';
 import { waitForAlertsToClear } from './wait-for-alerts.ts';
 
 /**
@@ -55,6 +49,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     if (planned === 'nothing-to-do') return;
     before = planned;
   } else {
+    if (afterPause) await admitResumedSteps(node, before, context);
     await restoreHaMaintenanceForDrain(node, context);
     await drainAgainBeforeUpgrade(node, before, context, afterPause);
   }
@@ -73,6 +68,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   }
   const earlier = findWave(context, `after:${node}`);
   const after = earlier ?? (await planRebootWave(node, before, context));
+  if (earlier !== undefined && afterPause) await admitResumedSteps(node, after, context);
   if (earlier !== undefined) await drainAgainBeforeReboot(node, after, context);
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
@@ -163,7 +159,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     return 'nothing-to-do';
   }
   const { track: nodePlan } = planned;
-  await assertPackagesAsPlanned(node, nodePlan.set, context);
+  await admitNodePlan(nodePlan, cluster, context);
   const osds = listNodeOsds(cluster, node);
   if (nodePlan.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
   const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
@@ -200,6 +196,8 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
   // just booted and be about to start them.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
+  // Every plan says that the reboot is decided only now, so the reboot itself needs no admission, but the guests that it interrupts do.
+  if (reasons.length > 0) await admitNodeSteps(node, steps, cluster, context);
   await probeBeforeDrain(node, steps, cluster, context);
   const isCephOutdated = reasons.length === 0 && predictOutdatedCephDaemons(node, cluster, getUpgradePackages(before)).length > 0;
   return recordWave(
@@ -217,37 +215,6 @@ export async function probeBeforeDrain(node: string, steps: readonly Step[], clu
 export async function recordWave(planned: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   await context.record({ type: 'steps.planned', ...planned });
   return planned;
-}
-
-/**
- * Compares the pending packages with the plan. Repositories can change during a run, and usually do between two maintenance windows.
- *
- * @throws PauseError if they differ and the configuration does not allow that.
- */
-async function assertPackagesAsPlanned(node: string, set: PackageSet, context: RunContext): Promise<void> {
-  const { plan, approved, waitedForWindow } = context.state();
-  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.set;
-  if (planned === undefined || getPackageSetFingerprint(planned) === getPackageSetFingerprint(set)) return;
-  const { added, gone } = diffPackageSets(planned, set);
-  const warn = (what: string) => context.record({ type: 'warned', subject: node, what, next: '' });
-  if (added === 'none' && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery)))
-    return warn(`someone else has already applied some of the planned updates: ${gone}`);
-  if (context.runtime.config.moved_packages === 'go-on' || (waitedForWindow === true && approved === undefined))
-    return warn(`the available updates differ from the plan; added: ${added}; no longer pending: ${gone}`);
-  throw new PauseError('plan.moved', {
-    what: `the pending updates on ${node} have changed since the plan was made`,
-    seen: `added: ${added}; no longer pending: ${gone}`,
-    next: 'run proxroll cancel and start a new run; or, to accept such changes, set "moved_packages: go-on", then: proxroll resume',
-  });
-}
-
-/** Returns whether all planned package updates that are no longer pending have already been installed by someone else. */
-function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {
-  const rest = new Set(set.changes.map(({ name }) => name));
-  return (
-    planned.changes.every((change) => rest.has(change.name) || !isPackageChangePending(change, installed)) &&
-    planned.removals.every((name) => set.removals.includes(name) || installed[stripArchitecture(name)] === undefined)
-  );
 }
 
 function getUpgradePackages(before: PlannedStepGroup): PackageSet {

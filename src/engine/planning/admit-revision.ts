@@ -1,0 +1,92 @@
+/** Enforces `admitPlanRevision` wherever a run plans again, and journals the revised plan before anything acts on it. */
+import assert from 'node:assert/strict';
+import { admitPlanRevision, type PlanWidening } from '../../gates/plan-revision.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import { addDisruptedGuests, addHooks } from '../../model/plan/revise-plan.ts';
+import type { Step } from '../../model/plan/step.ts';
+import { wholeRunSubject } from '../../model/run/hook.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { listHooksOfSteps } from '../hooks/plan-hooks.ts';
+import type { RunContext } from '../run-context.ts';
+import { listGuestsDisruptedBySteps } from './disrupted-guests.ts';
+
+export function getAdmittedPlan(context: RunContext): Plan {
+  const { plan } = context.state();
+  assert(plan !== undefined, 'the run has no plan yet');
+  return plan;
+}
+
+/**
+ * Makes the revised plan the run's plan.
+ *
+ * @param withdrawnOn - The node whose repositories no longer offer a planned update.
+ * @throws PauseError if the run may not widen its plan in this way.
+ */
+export async function admitRevisedPlan(revised: Plan, context: RunContext, withdrawnOn?: string): Promise<void> {
+  const admitted = getAdmittedPlan(context);
+  const verdict = admitPlanRevision({ admitted, revised, withdrawnOn, run: context.state(), config: context.runtime.config });
+  if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
+  if (computePlanDigest(revised) === computePlanDigest(admitted)) return;
+  for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
+    await context.record({ type: 'warned', subject, what: `the available updates differ from the plan; ${what}`, next: '' });
+  const added = verdict.widenings.filter((widening) => !isAboutPackages(widening)).map(formatWidening);
+  await context.record({ type: 'plan.revised', plan: revised, added });
+}
+
+/** Returns the plan with the guests that a node's steps would now disrupt, and the hooks that they would run. */
+export function addEffectsOfNodeSteps(plan: Plan, node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Plan {
+  const { config } = context.runtime;
+  const revised = addDisruptedGuests(plan, node, listGuestsDisruptedBySteps(steps, plan, cluster, config));
+  return addHooks(revised, listHooksOfSteps(steps, plan, cluster, config));
+}
+
+/**
+ * Admits the guests that a node's steps would now disrupt, and the hooks that they would run.
+ *
+ * @throws PauseError
+ */
+export function admitNodeSteps(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
+  return admitRevisedPlan(addEffectsOfNodeSteps(getAdmittedPlan(context), node, steps, cluster, context), context);
+}
+
+/**
+ * Admits the hooks of the configuration that this process has read, before any of them runs. A guest that the plan does not name yet is
+ * admitted together with its hooks when its node's turn comes.
+ *
+ * @throws PauseError
+ */
+export async function admitConfiguredHooks(context: RunContext): Promise<void> {
+  const plan = getAdmittedPlan(context);
+  const done = new Set(context.state().nodesDone.map(({ node }) => node));
+  const turns = [...plan.tracks, ...(plan.machines ?? [])].filter(({ node }) => !done.has(node));
+  const named = new Set([
+    wholeRunSubject.title,
+    ...turns.flatMap((turn) => [turn.node, ...listDisruptedGuests(turn).map(({ title }) => title)]),
+  ]);
+  const steps = turns.flatMap((turn): readonly Step[] => turn.steps);
+  const hooks = listHooksOfSteps(steps, plan, context.getClusterState(), context.runtime.config, ({ title }) => named.has(title));
+  await admitRevisedPlan(addHooks(plan, hooks), context);
+}
+
+function isAboutPackages({ kind }: PlanWidening): boolean {
+  return kind === 'packages';
+}
+
+function formatWidening({ subject, what }: PlanWidening): string {
+  return `${subject}: ${what}`;
+}
+
+function createWideningPause(widenings: readonly PlanWidening[], id: string): PauseError {
+  const seen = widenings.map(formatWidening).join('; ');
+  const isOnlyPackages = widenings.every(isAboutPackages);
+  const alternative = isOnlyPackages ? 'or, to always accept other packages, set "moved_packages: go-on", then: proxroll resume; ' : '';
+  return new PauseError('plan.moved', {
+    what: isOnlyPackages ? 'the pending updates have changed since the plan was made' : 'the run would now do more than its plan announced',
+    seen,
+    next: `to continue with these changes: proxroll resume --accept ${id}; ${alternative}or end the run: proxroll cancel`,
+    acceptable: [{ id, subject: 'plan', what: seen }],
+  });
+}

@@ -1,0 +1,33 @@
+/** Fills in which guests a plan stops or restarts, from the same list that the disruption gate, hooks and silences use. */
+import type { Config } from '../../config/schema.ts';
+import { listMachinesDisruptedByStep } from '../../gates/disrupted-machines.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.ts';
+import { formatGuestTitle } from '../../model/guests/guest.ts';
+import { sortByVmid } from '../../model/plan/disrupted-guests.ts';
+import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../model/plan/plan.ts';
+import { isMachineStep, type Step } from '../../model/plan/step.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+
+export function withDisruptedGuests<T extends NodePlan | MachinePlan>(turn: T, plan: Plan, cluster: ClusterState, config: Config): T {
+  return { ...turn, disrupts: listGuestsDisruptedBySteps(turn.steps, plan, cluster, config) };
+}
+
+/** Lists the guests that the steps stop or restart, apart from a guest that the steps patch. */
+export function listGuestsDisruptedBySteps(
+  steps: readonly Step[],
+  plan: Plan,
+  cluster: ClusterState,
+  config: Config,
+): readonly DisruptedGuest[] {
+  const vmids = new Set(steps.flatMap((step) => listMachinesDisruptedByStep(step, cluster, plan, config)).map(({ guest }) => guest?.vmid));
+  for (const step of steps.filter(isMachineStep)) vmids.delete(step.guest?.vmid);
+  const guests = valueOrDefault(cluster.guests, []).filter(({ vmid }) => vmids.has(vmid));
+  return sortByVmid(
+    guests.map((guest) => ({
+      vmid: guest.vmid,
+      title: formatGuestTitle(guest),
+      effect: evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)) ? 'restart' : 'stop',
+    })),
+  );
+}

@@ -1,0 +1,139 @@
+/**
+ * Decides whether a run may continue with a plan that it has made again after its start. Only a revision that widens the admitted plan
+ * needs a decision. Less work, live migrations, memory sizes and migration targets never do.
+ */
+import { createHash } from 'node:crypto';
+import type { Config } from '../config/schema.ts';
+import { formatCephDaemon } from '../model/cluster/ceph.ts';
+import { diffPackageSets, emptyPackageSet, isPackageSubset } from '../model/packages/package-set.ts';
+import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
+import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
+import { getStepKindWithoutStage, listPlannedCephRestarts } from '../model/plan/step.ts';
+import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
+import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
+import { describePlannedHook, type PlannedHook } from '../model/run/hook.ts';
+
+/** The fields of a run that say how far it may depart from its plan. */
+export interface PlanBinding {
+  /** The digest of the plan that was approved, requested or confirmed when the run started. */
+  readonly approved?: string;
+  readonly trigger?: 'timer';
+  readonly resumedByTimer?: true;
+  readonly waitedForWindow?: true;
+  readonly accepted?: readonly AcceptedFinding[];
+}
+
+/** Something that a revised plan does and the admitted plan did not announce. */
+export interface PlanWidening {
+  /** Changed packages are governed by `moved_packages`, and everything else by whether the run is bound to its plan. */
+  readonly kind: 'packages' | 'scope';
+  /** The node, machine or hook concerned. */
+  readonly subject: string;
+  readonly what: string;
+  /** The values that `what` leaves out, but that an acceptance must cover. */
+  readonly identity?: unknown;
+}
+
+export interface PlanRevisionRequest {
+  readonly admitted: Plan;
+  readonly revised: Plan;
+  /** The node whose repositories no longer offer a planned update. Its packages differ although it gets no further ones. */
+  readonly withdrawnOn?: string | undefined;
+  readonly run: PlanBinding;
+  readonly config: Pick<Config, 'timer' | 'moved_packages'>;
+}
+
+export type PlanRevisionVerdict =
+  | { readonly kind: 'admit'; readonly widenings: readonly PlanWidening[] }
+  /** `id` is the value for `--accept` that admits exactly these widenings. */
+  | { readonly kind: 'pause'; readonly widenings: readonly PlanWidening[]; readonly id: string };
+
+export function admitPlanRevision(request: PlanRevisionRequest): PlanRevisionVerdict {
+  const { run, config } = request;
+  const widenings = listPlanWidenings(request);
+  const refused = widenings.filter(({ kind }) =>
+    kind === 'packages' ? !mayInstallOtherPackages(run, config) : isRunBoundToPlan(run, config),
+  );
+  const id = `plan/${createHash('sha256').update(JSON.stringify(refused)).digest('hex').slice(0, 12)}`;
+  return refused.length === 0 || listAcceptedIds(run).includes(id)
+    ? { kind: 'admit', widenings }
+    : { kind: 'pause', widenings: refused, id };
+}
+
+/**
+ * A run is bound if someone confirmed its plan. If the timer may run only approved plans, a run is also bound from the moment the timer
+ * starts or resumes it, because its later processes are started by the boot unit, which counts as an operator.
+ */
+export function isRunBoundToPlan({ approved, trigger, resumedByTimer }: PlanBinding, { timer }: Pick<Config, 'timer'>): boolean {
+  return approved !== undefined || (timer === 'approved-plans' && (trigger === 'timer' || resumedByTimer === true));
+}
+
+/** A run that is not bound installs what is available when it continues in a later maintenance window. */
+export function mayInstallOtherPackages(run: PlanBinding, config: PlanRevisionRequest['config']): boolean {
+  return config.moved_packages === 'go-on' || (run.waitedForWindow === true && !isRunBoundToPlan(run, config));
+}
+
+type Turn = NodePlan | MachinePlan;
+
+function listPlanWidenings({ admitted, revised, withdrawnOn }: PlanRevisionRequest): readonly PlanWidening[] {
+  const admittedTurns = new Map(listTurns(admitted).map((turn) => [turn.node, turn]));
+  // A guest counts as announced for the whole run, because the run itself may move it to a node that is patched later.
+  const announced = listTurns(admitted).flatMap(listDisruptedGuests);
+  const inTurns = listTurns(revised).flatMap((turn): readonly PlanWidening[] => {
+    const old = admittedTurns.get(turn.node);
+    const guests = listDisruptedGuests(turn).filter((guest) => !isDisruptionCovered(guest, announced));
+    const actions = old === undefined ? [{ what: 'is patched too' }] : listAddedActions(old, turn);
+    return [
+      ...listPackageWidenings(old, turn, withdrawnOn),
+      ...[...actions, ...guests.map((guest) => ({ what: describeGuestDisruption(guest) }))].map((action) => ({
+        kind: 'scope' as const,
+        subject: turn.node,
+        ...action,
+      })),
+    ];
+  });
+  return [...inTurns, ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? [])];
+}
+
+function listTurns({ tracks, machines = [] }: Plan): readonly Turn[] {
+  return [...tracks, ...machines];
+}
+
+function listPackageWidenings(old: Turn | undefined, turn: Turn, withdrawnOn: string | undefined): readonly PlanWidening[] {
+  const [before, after] = [old?.set ?? emptyPackageSet, turn.set ?? emptyPackageSet];
+  if (isPackageSubset(after, before) && turn.node !== withdrawnOn) return [];
+  const { added, gone } = diffPackageSets(before, after);
+  return [{ kind: 'packages', subject: turn.node, what: `added: ${added}; no longer pending: ${gone}` }];
+}
+
+function listAddedActions(old: Turn, turn: Turn): readonly Pick<PlanWidening, 'what' | 'identity'>[] {
+  const command = 'stage' in turn ? findPlannedUpdateCommand(turn) : undefined;
+  const isNewCommand =
+    command !== undefined && !old.steps.some((step) => 'updateCommand' in step && step.updateCommand?.sha256 === command.sha256);
+  // A reboot restarts all of the node's Ceph daemons, so restarting only some of them is less than was admitted.
+  const daemons = restartsMachine(old) ? [] : listCephDaemons(turn).filter((daemon) => !listCephDaemons(old).includes(daemon));
+  return [
+    ...(restartsMachine(turn) && !restartsMachine(old) ? [{ what: 'is rebooted' }] : []),
+    ...daemons.map((daemon) => ({ what: `restarts the Ceph daemon ${daemon}` })),
+    ...(isNewCommand ? [{ what: `runs the update command ${command.summary}`, identity: command.sha256 }] : []),
+  ];
+}
+
+function restartsMachine({ steps }: Turn): boolean {
+  return steps.some(({ kind }) => ['reboot', 'restart'].includes(getStepKindWithoutStage(kind)));
+}
+
+function listCephDaemons({ steps }: Turn): readonly string[] {
+  return listPlannedCephRestarts(steps).map(formatCephDaemon);
+}
+
+function listHookWidenings(hook: PlannedHook, admitted: Plan): readonly PlanWidening[] {
+  const old = admitted.hooks?.find(({ name }) => name === hook.name);
+  const isAdmitted = (phase: 'before' | 'after') =>
+    hook[phase] === undefined || JSON.stringify(hook[phase]) === JSON.stringify(old?.[phase]);
+  const covered = isAdmitted('before') && isAdmitted('after') ? old?.subjects : undefined;
+  const subjects = hook.subjects.filter((subject) => covered?.includes(subject) !== true);
+  if (subjects.length === 0) return [];
+  const what = `runs ${describePlannedHook({ ...hook, subjects })}`;
+  return [{ kind: 'scope', subject: `hook ${hook.name}`, what, identity: [hook.before, hook.after] }];
+}

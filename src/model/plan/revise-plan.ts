@@ -1,0 +1,65 @@
+/**
+ * Merges what a run has planned again into its plan. Guests and hooks are only ever added, because the run may already have acted on them,
+ * and its reports and web permissions must keep naming them.
+ */
+import type { PlannedHook } from '../run/hook.ts';
+import { compareNamesNaturally } from '../text/compare-names.ts';
+import { isDisruptionCovered, listDisruptedGuests, sortByVmid } from './disrupted-guests.ts';
+import type { DisruptedGuest, NodePlan, Plan } from './plan.ts';
+
+export function reviseNodePlan(plan: Plan, node: string, revise: (nodePlan: NodePlan) => NodePlan): Plan {
+  return { ...plan, tracks: plan.tracks.map((nodePlan) => (nodePlan.node === node ? revise(nodePlan) : nodePlan)) };
+}
+
+/** Replaces a node's plan, but keeps its migrations, which were solved for all nodes together. */
+export function replaceNodePlan(plan: Plan, fresh: NodePlan): Plan {
+  // A guest that the run has moved here from another node stays listed under that node.
+  const known = new Set(plan.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
+  return reviseNodePlan(plan, fresh.node, (old) => ({
+    ...old,
+    ...fresh,
+    guests: [
+      ...old.guests.map((guest) => fresh.guests.find(({ vmid }) => vmid === guest.vmid) ?? guest),
+      ...fresh.guests.filter(({ vmid }) => !known.has(vmid)),
+    ],
+    disrupts: listDisruptedGuests(old),
+  }));
+}
+
+export function addDisruptedGuests(plan: Plan, node: string, guests: readonly DisruptedGuest[]): Plan {
+  return reviseNodePlan(plan, node, (old) => {
+    const known = listDisruptedGuests(old);
+    const added = guests.filter((guest) => !isDisruptionCovered(guest, known));
+    return { ...old, disrupts: sortByVmid([...known.filter((guest) => !isDisruptionCovered(guest, added)), ...added]) };
+  });
+}
+
+/** A hook whose commands have changed replaces the hook of the same name. */
+export function addHooks(plan: Plan, hooks: readonly PlannedHook[]): Plan {
+  if (hooks.length === 0) return plan;
+  const merged = new Map(plan.hooks?.map((hook) => [hook.name, hook]));
+  for (const hook of hooks) {
+    const subjects = new Set([...(merged.get(hook.name)?.subjects ?? []), ...hook.subjects]);
+    merged.set(hook.name, { ...hook, subjects: [...subjects].sort(compareNamesNaturally) });
+  }
+  return { ...plan, hooks: [...merged.values()] };
+}
+
+/**
+ * Replaces the plans of the machines that the run has not begun to patch.
+ *
+ * @param fresh - The new plans and skip reasons of the given stages.
+ * @param begun - The machines that the run has begun, finished or skipped.
+ */
+export function replaceMachinePlans(
+  plan: Plan,
+  fresh: Required<Pick<Plan, 'machines' | 'left'>>,
+  stages: readonly string[],
+  begun: ReadonlySet<string>,
+): Plan {
+  const kept = plan.machines?.filter(({ stage, node }) => !stages.includes(stage) || begun.has(node)) ?? [];
+  const machines = fresh.machines.filter(({ node }) => !begun.has(node));
+  const left = fresh.left.filter(({ subject }) => !begun.has(subject));
+  const replaced = new Set([...stages, ...machines.map(({ node }) => node), ...left.map(({ subject }) => subject)]);
+  return { ...plan, machines: [...kept, ...machines], left: [...plan.left.filter(({ subject }) => !replaced.has(subject)), ...left] };
+}

@@ -1,0 +1,64 @@
+/** Submits what the node stage plans again in the middle of a run for admission. Each function throws a `PauseError` if it is refused. */
+import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
+import { addEffectsOfNodeSteps, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getNodeBootId, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import {
+  diffPackageSets,
+  isPackageChangePending,
+  isPackageSubset,
+  stripArchitecture,
+  type PackageSet,
+} from '../../../model/packages/package-set.ts';
+import type { NodePlan } from '../../../model/plan/plan.ts';
+import { replaceNodePlan, reviseNodePlan } from '../../../model/plan/revise-plan.ts';
+import type { RestartCephStep } from '../../../model/plan/step.ts';
+
+/** Admits the plan that is made for a node when its turn begins. */
+export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
+  const { node, set, steps } = fresh;
+  const plan = getAdmittedPlan(context);
+  const planned = plan.tracks.find((nodePlan) => nodePlan.node === node)?.set ?? set;
+  const hasShrunk = isPackageSubset(set, planned) && !isPackageSubset(planned, set);
+  const isApplied = hasShrunk && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery));
+  const revised = addEffectsOfNodeSteps(replaceNodePlan(plan, fresh), node, steps, cluster, context);
+  await admitRevisedPlan(revised, context, hasShrunk && !isApplied ? node : undefined);
+  if (!isApplied) return;
+  const what = `someone else has already applied some of the planned updates: ${diffPackageSets(planned, set).gone}`;
+  await context.record({ type: 'warned', subject: node, what, next: '' });
+}
+
+function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {
+  const rest = new Set(set.changes.map(({ name }) => name));
+  return (
+    planned.changes.every((change) => rest.has(change.name) || !isPackageChangePending(change, installed)) &&
+    planned.removals.every((name) => set.removals.includes(name) || installed[stripArchitecture(name)] === undefined)
+  );
+}
+
+/**
+ * Admits the journaled steps of a half-finished node after a pause, during which guests may have started or got another policy. Once the
+ * upgrade or reboot has happened, the remaining steps only restore service, and nothing may hold them up.
+ */
+export async function admitResumedSteps(node: string, { steps }: PlannedStepGroup, context: RunContext): Promise<void> {
+  const cluster = context.getClusterState();
+  const main = steps.find(({ kind }) => kind === 'upgrade' || kind === 'reboot');
+  const state = main && context.state().steps.get(main.id);
+  if (state === undefined || state.status === 'done') return;
+  const hasRebooted =
+    state.step.kind === 'reboot' && state.status === 'in-flight' && state.remembered['bootId'] !== getNodeBootId(cluster, node);
+  if (!hasRebooted) await admitNodeSteps(node, steps, cluster, context);
+}
+
+export function admitCephRestarts(restarts: readonly RestartCephStep[], context: RunContext): Promise<void> {
+  let plan = getAdmittedPlan(context);
+  for (const restart of restarts)
+    plan = reviseNodePlan(plan, restart.node, (nodePlan) => ({ ...nodePlan, steps: replaceOrAppend(nodePlan.steps, restart) }));
+  return admitRevisedPlan(plan, context);
+}
+
+function replaceOrAppend(steps: NodePlan['steps'], step: RestartCephStep): NodePlan['steps'] {
+  return steps.some(({ id }) => id === step.id) ? steps.map((other) => (other.id === step.id ? step : other)) : [...steps, step];
+}

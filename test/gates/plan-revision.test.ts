@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { admitPlanRevision, isRunBoundToPlan, mayInstallOtherPackages, type PlanRevisionRequest } from '../../src/gates/plan-revision.ts';
+import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import type { PlannedHook } from '../../src/model/run/hook.ts';
+import {
+  buildMachineStep,
+  buildNodeStep,
+  buildPackageSet,
+  buildTestMachinePlan,
+  buildTestNodePlan,
+  buildTestPlan,
+} from '../plan-builders.ts';
+
+const config = { timer: 'any-plan', moved_packages: 'pause' } as const;
+const approvedPlans = { ...config, timer: 'approved-plans' } as const;
+const goOn = { ...config, moved_packages: 'go-on' } as const;
+const bound = { approved: 'e1ff2239af0f' };
+
+const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ tracks: [buildTestNodePlan(changes)] });
+const machine = (changes: Partial<MachinePlan> = {}): Plan => buildTestPlan({ machines: [buildTestMachinePlan(changes)] });
+const hooks = (...list: readonly Partial<PlannedHook>[]): Plan =>
+  buildTestPlan({ hooks: list.map((hook) => ({ name: 'pool', before: ['/bin/out'], after: ['/bin/in'], subjects: ['pve2'], ...hook })) });
+const guest = (effect: DisruptedGuest['effect'], vmid = 101): DisruptedGuest => ({ vmid, title: `ct ${vmid}`, effect });
+const ceph = (...ids: readonly string[]) =>
+  buildNodeStep('restart-ceph', { daemons: ids.map((id) => ({ type: 'osd', id, host: 'pve2' })) });
+const command = (sha256: string) =>
+  ({ ...buildMachineStep('guests:update-app'), updateCommand: { sha256, summary: 'update' } }) as MachinePlan['steps'][0];
+const upgrade = buildNodeStep('upgrade');
+const reboot = buildNodeStep('reboot');
+const rebooting = node({ steps: [upgrade, reboot] });
+const newerNano = node({ set: buildPackageSet({ changes: [{ name: 'nano', from: '8.4-1', to: '8.4-3', origin: 'Debian' }] }) });
+const noPackages = node({ set: buildPackageSet({ changes: [] }) });
+
+const decide = (admitted: Plan, revised: Plan, more: Partial<PlanRevisionRequest> = {}) =>
+  admitPlanRevision({ admitted, revised, run: bound, config, ...more });
+
+function getPauseId(admitted: Plan, revised: Plan): string {
+  const verdict = decide(admitted, revised);
+  assert(verdict.kind === 'pause');
+  return verdict.id;
+}
+
+for (const [title, admitted, revised] of [
+  ['the same plan', rebooting, rebooting],
+  ['fewer packages', node(), noPackages],
+  ['a reboot that is no longer needed', rebooting, node()],
+  ['a further live migration', node(), node({ guests: [{ vmid: 130, title: 'vm 130', way: 'live-migration' }] })],
+  ['a restart of a guest that was to be stopped', node({ disrupts: [guest('stop')] }), node({ disrupts: [guest('restart')] })],
+  [
+    'a guest that the run has moved to a later node',
+    buildTestPlan({ tracks: [buildTestNodePlan({ node: 'pve3', disrupts: [guest('restart')] }), buildTestNodePlan()] }),
+    node({ disrupts: [guest('restart')] }),
+  ],
+  ['Ceph restarts in place of a reboot', rebooting, node({ steps: [ceph('1')] })],
+  ['fewer Ceph restarts', node({ steps: [ceph('1', '2')] }), node({ steps: [ceph('2')] })],
+  ['the same update command', machine({ steps: [buildMachineStep('guests:look'), command('a')] }), machine({ steps: [command('a')] })],
+  ['a machine that is no longer patched', machine(), node()],
+  ['a removed hook', hooks({}), node()],
+  ['a hook that applies to fewer machines', hooks({ name: 'other' }, { subjects: ['pve1', 'pve2'] }), hooks({})],
+  ['a hook that has lost a command', hooks({}), buildTestPlan({ hooks: [{ name: 'pool', after: ['/bin/in'], subjects: ['pve2'] }] })],
+] as const)
+  test(`admits ${title} in a bound run`, () => assert.deepEqual(decide(admitted, revised), { kind: 'admit', widenings: [] }));
+
+for (const [admitted, revised, subject, what] of [
+  [node(), rebooting, 'pve2', 'is rebooted'],
+  [machine(), machine({ steps: [buildMachineStep('guests:restart')] }), 'ct 201 (dns)', 'is rebooted'],
+  [node({ disrupts: [guest('stop')] }), node({ disrupts: [guest('stop'), guest('restart', 102)] }), 'pve2', 'restarts ct 102'],
+  [node({ disrupts: [guest('restart')] }), node({ disrupts: [guest('stop')] }), 'pve2', 'shuts down ct 101'],
+  [machine(), machine({ disrupts: [guest('stop')] }), 'ct 201 (dns)', 'shuts down ct 101'],
+  [node({ steps: [ceph('1')] }), node({ steps: [ceph('1', '2')] }), 'pve2', 'restarts the Ceph daemon osd.2'],
+  [node(), machine(), 'ct 201 (dns)', 'is patched too'],
+  [machine(), machine({ steps: [command('a')] }), 'ct 201 (dns)', 'runs the update command update'],
+  [machine({ steps: [command('a')] }), machine({ steps: [command('b')] }), 'ct 201 (dns)', 'runs the update command update'],
+  [node(), hooks({}), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/in'],
+  [hooks({ name: 'other' }), hooks({}), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/in'],
+  [hooks({}), hooks({ subjects: ['pve1', 'pve2'] }), 'hook pool', 'runs around pve1; before: /bin/out; after: /bin/in'],
+  [hooks({}), hooks({ before: ['/bin/new'] }), 'hook pool', 'runs around pve2; before: /bin/new; after: /bin/in'],
+  [hooks({}), hooks({ after: ['/bin/new'] }), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/new'],
+] as const)
+  test(`pauses only a bound run if ${subject} ${what}`, () => {
+    const verdicts = [decide(admitted, revised), decide(admitted, revised, { config: goOn }), decide(admitted, revised, { run: {} })];
+    assert.deepEqual(
+      verdicts.map(({ kind }) => kind),
+      ['pause', 'pause', 'admit'],
+    );
+    for (const { widenings } of verdicts)
+      assert.deepEqual(
+        widenings.map((found) => [found.kind, found.subject, found.what]),
+        [['scope', subject, what]],
+      );
+  });
+
+test('leaves other packages to moved_packages, whether the run is bound or not', () => {
+  const widenings = [{ kind: 'packages', subject: 'pve2', what: 'added: nano=8.4-3; no longer pending: nano=8.4-2' }];
+  for (const run of [bound, {}]) {
+    const paused = decide(node(), newerNano, { run });
+    assert.deepEqual([paused.kind, paused.widenings], ['pause', widenings]);
+    assert.deepEqual(decide(node(), newerNano, { run, config: goOn }), { kind: 'admit', widenings });
+  }
+});
+
+test('counts the packages of a machine that had none, and of a further machine', () => {
+  const revised = machine({ set: buildPackageSet() });
+  const packages = { kind: 'packages', subject: 'ct 201 (dns)', what: 'added: nano=8.4-2; no longer pending: none' };
+  assert.deepEqual(decide(machine(), revised).widenings, [packages]);
+  assert.deepEqual(decide(node(), revised).widenings, [packages, { kind: 'scope', subject: 'ct 201 (dns)', what: 'is patched too' }]);
+});
+
+test('pauses for a withdrawn update only on the node that has lost it', () => {
+  assert.deepEqual(decide(node(), noPackages, { withdrawnOn: 'pve2' }).widenings, [
+    { kind: 'packages', subject: 'pve2', what: 'added: none; no longer pending: nano=8.4-2' },
+  ]);
+  assert.equal(decide(node(), noPackages, { withdrawnOn: 'pve3' }).kind, 'admit');
+});
+
+test('shows only the refused changes in a pause', () => {
+  const revised = node({ steps: [upgrade, reboot], set: buildPackageSet({ removals: ['libold1'] }) });
+  assert.deepEqual(decide(node(), revised, { config: goOn }).widenings, [{ kind: 'scope', subject: 'pve2', what: 'is rebooted' }]);
+});
+
+test('an acceptance admits the changes that were shown, and no others', () => {
+  const id = getPauseId(node(), rebooting);
+  assert.match(id, /^plan\/[0-9a-f]{12}$/);
+  const run = { ...bound, accepted: [{ id, subject: 'plan', what: '', atMs: 0 }] };
+  assert.deepEqual(decide(node(), rebooting, { run }), {
+    kind: 'admit',
+    widenings: [{ kind: 'scope', subject: 'pve2', what: 'is rebooted' }],
+  });
+  assert.equal(decide(node(), node({ steps: [reboot], disrupts: [guest('stop')] }), { run }).kind, 'pause');
+});
+
+test('commands that look alike in the pause have different ids', () => {
+  assert.notEqual(getPauseId(machine(), machine({ steps: [command('a')] })), getPauseId(machine(), machine({ steps: [command('b')] })));
+  const [one, other] = ['first1', 'other2'].map((token) => hooks({ before: ['/bin/out', `--token=${token}`] })) as [Plan, Plan];
+  assert.equal(decide(node(), one).widenings[0]?.what, decide(node(), other).widenings[0]?.what);
+  assert.notEqual(getPauseId(node(), one), getPauseId(node(), other));
+});
+
+for (const [title, run, underAnyPlan, underApprovedPlans] of [
+  ['with a confirmed plan', bound, true, true],
+  ['that an operator started without confirming a plan', {}, false, false],
+  ['that the timer started', { trigger: 'timer' }, false, true],
+  ['that the timer resumed', { resumedByTimer: true }, false, true],
+] as const)
+  test(`decides whether a run ${title} is bound`, () => {
+    assert.deepEqual([isRunBoundToPlan(run, config), isRunBoundToPlan(run, approvedPlans)], [underAnyPlan, underApprovedPlans]);
+  });
+
+test('only a run that is not bound installs other packages in a later window', () => {
+  const run = { waitedForWindow: true, resumedByTimer: true } as const;
+  assert.equal(mayInstallOtherPackages(run, config), true);
+  assert.equal(mayInstallOtherPackages(run, approvedPlans), false);
+  assert.equal(mayInstallOtherPackages({ ...run, ...bound }, config), false);
+});

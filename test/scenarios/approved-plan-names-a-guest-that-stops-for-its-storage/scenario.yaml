@@ -1,0 +1,12 @@
+intent: A guest on another node that is shut down for its storage server must be part of the approved plan
+world: three-nodes
+due: [pve2]
+approved: shown
+storages: { tank: { type: nfs, served-by: 110 } }
+guests:
+  110: { name: nas, on: pve2, storage: local }
+  101: { storage: tank }
+config: { excluded_nodes: [pve1, pve3], guests: { default: shutdown } }
+expect:
+  run: finished
+  guests: { 101: { running: true, interruptions: 1 } }
