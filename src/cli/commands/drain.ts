@@ -4,6 +4,7 @@ import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
@@ -58,11 +59,12 @@ async function drain(session: CliSession, node: string, { accept, dryRun, yes, j
     return;
   }
   // A caller may power the node off if this command succeeds, so declining must not count as success.
-  if (yes !== true && session.environment.interactive && !(await session.confirm(`Drain ${node}?`)))
+  const asks = yes !== true && session.environment.interactive;
+  if (asks && !(await session.confirm(`Drain ${node}?`)))
     throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
   // Starting the service would resume a run that has paused while the prompt was open.
   refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
-  await actions.startService({ nodes: [] });
+  await actions.startService({ nodes: [], ...(asks ? { plan: computePlanDigest(plan) } : {}) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
   if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));

@@ -244,6 +244,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
       ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
+      ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
       ...omitUndefined({ accepted }),
     });
     return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');

@@ -16,6 +16,7 @@ import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemon
 import { findNodeSkipReason } from '../plan/plan.ts';
 import { mayCephRestartHaveBegun } from '../steps/ceph-restart.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { admitCephRestarts } from './admit-turn.ts';
 
 /** A restart and the recovery after it rarely take longer than this. */
 const restartEstimateMs = 2 * 60_000;
@@ -40,6 +41,7 @@ export async function restartOutdatedCephDaemons(context: RunContext): Promise<v
       await executeStep(step, context);
   const cluster = await waitForStateToPlanFrom([first, ...others], context);
   const planned = planRestartsOnNodes(nodes, cluster, context);
+  await admitCephRestarts(planned.steps, context);
   const skipped = [...planned.skipped];
   if (planned.steps.length > 0) await context.record({ type: 'steps.planned', wave: 'restart-ceph', steps: planned.steps });
   for (const step of planned.steps) {

@@ -9,6 +9,8 @@ import { assertHaFailbackAllowed } from '../migration/release-boundary.ts';
 import { syncReplicasBeforeDrain } from '../migration/replica-sync.ts';
 import { planStepsAfterManualMaintenance, planStepsUpToManualMaintenance } from '../plan/node-steps.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
+import { admitNodePlan } from './admit-turn.ts';
+import { buildManualNodePlan } from '../plan/plan.ts';
 import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { executeFinalWave, findWave, probeBeforeDrain, recordWave, waitForChecksAndAlerts } from './node-turn.ts';
 import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
@@ -47,6 +49,7 @@ async function drainNode(node: string, context: RunContext, afterPause: boolean)
 async function planDrainWave(node: string, context: RunContext): Promise<PlannedStepGroup> {
   await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForChecksAndAlerts(node, context);
+  await admitNodePlan(buildManualNodePlan(node, cluster, context.runtime.config), cluster, context);
   const osds = listNodeOsds(cluster, node);
   if (osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
   const steps = planStepsUpToManualMaintenance(node, cluster);
