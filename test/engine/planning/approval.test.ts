@@ -1,10 +1,14 @@
-/** Digests were computed differently up to 0.3.0. What that release stored must still be honoured. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { deleteApproval, readApproval, readApprovedPlan, saveApproval } from '../../../src/engine/planning/approval.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { buildTestPlan } from '../../plan-builders.ts';
 import { createTimerService } from '../../stored-approval.ts';
+import { EngineHarness } from '../harness.ts';
 
 const folder = new URL('../../released/0.3.0/approvals/', import.meta.url);
+/** Digests were computed differently up to 0.3.0. What that release stored must still be honoured. */
 const legacyDigest = '273c56596656';
 
 async function createUpgradedService() {
@@ -34,3 +38,41 @@ test('finds a plan that 0.3.0 saved by the digest that this release shows for it
   const { exit, out } = await service.calls(['plan', 'diff', legacyDigest, digest, '--json']);
   assert.deepEqual([exit, JSON.parse(out)], [0, []]);
 });
+
+const approval = { digest: '0123456789ab', by: 'ada', atMs: 1000 };
+
+test('stores an approval until a run uses it, and keeps one that was given after the run began', async () => {
+  const harness = await EngineHarness.create();
+  const { store } = harness.runtime.ports;
+  assert.deepEqual([await readApproval(store), await readApprovedPlan(store)], [undefined, undefined]);
+  for (const [usedAtMs, expected] of [
+    [999, approval],
+    [1000, undefined],
+    [undefined, undefined],
+  ] as const) {
+    await harness.drive(saveApproval(store, approval));
+    await harness.drive(deleteApproval(store, usedAtMs));
+    assert.deepEqual(await readApproval(store), expected);
+  }
+});
+
+test('returns the approved plan, and shows its current digest even if it was saved under another', async () => {
+  const harness = await EngineHarness.create();
+  const { store } = harness.runtime.ports;
+  harness.disk.files.set('approved.json', JSON.stringify(approval));
+  assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab' });
+  const plan = buildTestPlan();
+  harness.disk.files.set('plans/01-0123456789ab.json', JSON.stringify(plan));
+  assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab', plan });
+  assert.deepEqual(await readApproval(store), { ...approval, digest: computePlanDigest(plan) });
+});
+
+for (const text of ['{"digest":', ...['x0123456789ab', '0123456789abx', '0123'].map((digest) => JSON.stringify({ digest, atMs: 1 }))])
+  test(`approves nothing with the damaged file ${text}, and can delete it`, async () => {
+    const harness = await EngineHarness.create();
+    const { store } = harness.runtime.ports;
+    harness.disk.files.set('approved.json', text);
+    assert.deepEqual([await readApproval(store), await readApprovedPlan(store)], [undefined, undefined]);
+    await harness.drive(deleteApproval(store, 5));
+    assert.equal(harness.disk.files.has('approved.json'), false);
+  });

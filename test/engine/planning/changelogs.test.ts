@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listPlannedPackageChanges } from '../../../src/model/plan/package-changes.ts';
+import { listPlannedPackageChanges, type PackageChangeWithChangelog } from '../../../src/model/plan/package-changes.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
 import { fetchPlanChangelogs } from '../../../src/engine/planning/changelogs.ts';
+import { getLocalShell } from '../../../src/engine/run-context.ts';
 import { packageSet } from '../../builders.ts';
 import { answer, changelogAnswer, createScriptedMachine } from '../cves/scripted-machine.ts';
+import { EngineHarness } from '../harness.ts';
 
 const track = (node: string, ...names: readonly string[]) =>
   ({ node, steps: [], set: packageSet(...names), rebootReasons: [], drained: false, guests: [] }) as const;
@@ -64,4 +66,30 @@ test('never passes package names from a guest to apt on the local node', async (
     ],
   );
   assert.deepEqual(requests, ['archive dbus']);
+});
+
+test('starts no download once a minute has passed', async () => {
+  const { hostShell, requests } = createScriptedMachine('pve1', () => changelogAnswer('fixed'));
+  await fetchPlanChangelogs(hostShell, plan(track('pve1', 'a', 'b')), clock(30_000));
+  assert.deepEqual(requests, ['archive a']);
+});
+
+const guestPlan = { stage: 'guests', node: 'web', steps: [], gets: [], set: packageSet('nginx') };
+const listReasons = (found: readonly PackageChangeWithChangelog[]) => found.map(({ changelog }) => (changelog.known ? '' : changelog.why));
+
+test('runs no command if only guests get packages', async () => {
+  const harness = await EngineHarness.create();
+  const found = await harness.drive(
+    fetchPlanChangelogs(getLocalShell(harness.context), { ...plan(), machines: [guestPlan] }, harness.clock),
+  );
+  assert.deepEqual([listReasons(found), harness.commands], [['changelogs are fetched only for packages on nodes'], []]);
+});
+
+test('gives the reason for the packages of nodes if the package lists cannot be read', async () => {
+  const harness = await EngineHarness.create();
+  harness.faults.arm({ command: 'dpkg-query', does: { kind: 'exits', exitCode: 2, stdout: '', stderr: 'the database is damaged' } });
+  const both = { ...plan(track('pve1', 'dbus')), machines: [guestPlan] };
+  const [onNode, inGuest] = listReasons(await harness.drive(fetchPlanChangelogs(getLocalShell(harness.context), both, harness.clock)));
+  assert.match(onNode ?? '', /the database is damaged/);
+  assert.equal(inGuest, 'changelogs are fetched only for packages on nodes');
 });

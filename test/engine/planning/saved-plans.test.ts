@@ -3,7 +3,14 @@ import { test } from 'node:test';
 import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { savePlanByDigest, findPlanByDigest, readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
+import {
+  describeChangesSinceApproval,
+  formatProxrollCommand,
+  savePlanByDigest,
+  findPlanByDigest,
+  readNewestFullPlan,
+} from '../../../src/engine/planning/saved-plans.ts';
+import type { StateStore } from '../../../src/ports/store.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { buildClusterPlan } from '../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, clusterState } from '../../builders.ts';
@@ -84,4 +91,83 @@ test('returns the newest full plan with its findings, and skips partial plans', 
   await savePlanByDigest(store, ofSome(3));
   assert.deepEqual(await readNewestFullPlan(store), { plan: { ...plan, takenAtMs: 2 }, findings });
   assert.deepEqual(await findPlanByDigest(store, digest), { ...plan, takenAtMs: 2 });
+});
+
+const planAt = (takenAtMs: number, subject = 'pve9'): Plan => ({ ...plan, takenAtMs, left: [{ subject, why: 'x' }] });
+
+async function listSavedTimes(store: StateStore): Promise<readonly number[]> {
+  return (await store.list('plans')).map((name) => Number.parseInt(name, 10));
+}
+
+/** Returns a store whose listing also has a file that another process deletes before it can be read. */
+function withVanishedFile(store: StateStore, name: string): StateStore {
+  return {
+    append: (path, text) => store.append(path, text),
+    write: (path, text) => store.write(path, text),
+    read: (path) => store.read(path),
+    readPart: (path, part, bytes) => store.readPart(path, part, bytes),
+    remove: (path) => store.remove(path),
+    lock: (lockName) => store.lock(lockName),
+    list: async (path) => [...(await store.list(path)), name],
+  };
+}
+
+test('keeps one copy of a plan that is saved again, and deletes no other plan for it', async () => {
+  const store = folder();
+  for (let index = 1; index <= 50; index++) await savePlanByDigest(store, planAt(index, `pve${10 + index}`));
+  await savePlanByDigest(store, planAt(60, 'pve40'));
+  await savePlanByDigest(store, planAt(60, 'pve40'));
+  const times = await listSavedTimes(store);
+  assert.deepEqual([times.length, times[0], times.includes(30), times.at(-1)], [50, 1, false, 60]);
+});
+
+test('replaces a full plan with a newer full plan, but not with a partial one', async () => {
+  const store = folder();
+  await savePlanByDigest(store, planAt(1), []);
+  await savePlanByDigest(store, planAt(2), []);
+  await savePlanByDigest(store, planAt(3));
+  assert.deepEqual(await listSavedTimes(store), [2]);
+});
+
+test('returns the newest full plan from before a given time', async () => {
+  const store = folder();
+  for (const takenAtMs of [9, 10, 11]) await savePlanByDigest(store, planAt(takenAtMs, `pve${takenAtMs}`), []);
+  assert.equal((await readNewestFullPlan(store, 11))?.plan.takenAtMs, 10);
+});
+
+test('finds a plan by the digest in its file name and by its recomputed digest, newest first', async () => {
+  const store = folder();
+  const files = { '01-aaaaaaaaaaaa': planAt(1), '02-bbbbbbbbbbbb': planAt(2), '03-cccccccccccc': planAt(3, 'pve8') };
+  for (const [name, saved] of Object.entries(files)) await store.write(`plans/${name}.json`, JSON.stringify(saved));
+  assert.equal((await findPlanByDigest(store, 'aaaaaaaaaaaa'))?.takenAtMs, 1);
+  assert.equal((await findPlanByDigest(store, computePlanDigest(planAt(0))))?.takenAtMs, 2);
+  assert.equal(await findPlanByDigest(store, 'dddddddddddd'), undefined);
+});
+
+test('skips a plan that is deleted while the folder is being read', async () => {
+  const digest = computePlanDigest(plan);
+  const store = withVanishedFile(folder(), `99999999999999-${digest}.json`);
+  assert.equal(await findPlanByDigest(store, digest), undefined);
+  assert.equal(await findPlanByDigest(store, 'dddddddddddd'), undefined);
+  assert.equal(await readNewestFullPlan(store), undefined);
+  assert.equal(await savePlanByDigest(store, plan), digest);
+});
+
+test('describes how a plan differs from the approved one', async () => {
+  const store = folder();
+  const approved = await savePlanByDigest(store, plan);
+  assert.match(await describeChangesSinceApproval(store, approved, planAt(1)), /pve9/);
+  assert.match(await describeChangesSinceApproval(store, 'dddddddddddd', plan), /^plan dddddddddddd was not found/);
+});
+
+test('formats the command that repeats a request', () =>
+  assert.equal(formatProxrollCommand('run', { nodes: ['pve2'], plan: 'abc' }), 'proxroll run --node pve2 --plan abc'));
+
+test('shrinks a folder with too many plans to fifty when its oldest plan is saved again', async () => {
+  const store = folder();
+  await savePlanByDigest(store, planAt(1));
+  for (let index = 10; index < 60; index++) await store.write(`plans/000000000000${index}-aaaaaaaaaaaa.json`, JSON.stringify(plan));
+  await savePlanByDigest(store, planAt(60));
+  const times = await listSavedTimes(store);
+  assert.deepEqual([times.length, times[0]], [50, 11]);
 });

@@ -3,8 +3,11 @@ import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { NodeStepKind } from '../../../src/model/plan/step.ts';
 import { propertiesByStepKind } from '../../../src/model/plan/step-traits.ts';
-import { getStepTimeoutAndRetryLimits } from '../../../src/engine/steps/step-limits.ts';
+import { findStepHandler, getStepHandler, getStepTimeoutAndRetryLimits } from '../../../src/engine/steps/step-limits.ts';
 import { pveStepHandlers } from '../../../src/stages/pve/steps/index.ts';
+import { patchRunStages } from '../../../src/stages/index.ts';
+import { buildNodeStep } from '../../plan-builders.ts';
+import { EngineHarness } from '../harness.ts';
 
 const kinds = Object.keys(pveStepHandlers) as NodeStepKind[];
 
@@ -35,3 +38,27 @@ for (const [config, kind, deadlineMin, attempts] of raised)
     const limits = getStepTimeoutAndRetryLimits(propertiesByStepKind[kind], configSchema.parse(config));
     assert.deepEqual([limits.deadlineMs, limits.attempts], [deadlineMin * 60_000, attempts]);
   });
+
+test('finds the handler and the traits of a node step and of a machine step', async () => {
+  const harness = await EngineHarness.create();
+  const { stages } = harness.runtime;
+  assert.deepEqual(getStepHandler(buildNodeStep('reboot'), stages), {
+    handler: pveStepHandlers.reboot,
+    traits: propertiesByStepKind.reboot,
+  });
+  const step = await harness.planStep({ pollMs: 7, traits: { attempts: 'fetch' } });
+  const { handler, traits } = getStepHandler(step, stages);
+  assert.deepEqual([handler.pollMs, traits.attempts], [7, 'fetch']);
+});
+
+for (const kind of ['defragment', 'constructor', 'guests:defragment', 'guests:constructor', 'printers:upgrade', 'guests2:upgrade'])
+  test(`has no handler for a step of the unknown kind ${kind}`, () => {
+    const step = buildNodeStep(kind, { id: 'planned/by/another-release' });
+    assert.equal(findStepHandler(step, patchRunStages), undefined);
+    assert.throws(() => getStepHandler(step, patchRunStages), /planned\/by\/another-release/);
+  });
+
+test('lets a node be unreachable for as long as it may take to rejoin', () => {
+  const limits = getStepTimeoutAndRetryLimits(propertiesByStepKind.upgrade, configSchema.parse({ deadlines: { rejoin: 7 } }));
+  assert.equal(limits.silenceMs, 420_000);
+});

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommandFailedError } from '../../../src/clients/core/command.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { CommandFailedError, mutatingCommand, readOnlyCommand, UnparsableOutputError } from '../../../src/clients/core/command.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
-import { ShellError, type ShellErrorKind } from '../../../src/ports/shell.ts';
+import { ShellError, type Host, type Shell, type ShellErrorKind } from '../../../src/ports/shell.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
 import {
   hostReachableAgainMessage,
@@ -10,8 +11,10 @@ import {
   getUnresponsiveHostName,
   createUnresponsiveHostPause,
   retractRunWarning,
+  wrapShellToAbortQueriesOnStop,
 } from '../../../src/engine/steps/unresponsive-hosts.ts';
 import { toRunState, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+import { EngineHarness } from '../harness.ts';
 
 const failure = (kind: ShellErrorKind) => new ShellError(kind, 'pve2', ['true'], kind);
 const answer = { exitCode: 1, stdout: '', stderr: 'no', tookMs: 1 };
@@ -66,4 +69,67 @@ test('withdraws only the matching warning when the node responds again', async (
     warnings.map(({ what }) => what),
     ['another thing'],
   );
+});
+
+test('blames the host of a failed or unparsable command', () => {
+  assert.equal(getUnresponsiveHostName(new CommandFailedError('pve3', ['true'], answer)), 'pve3');
+  assert.equal(getUnresponsiveHostName(new UnparsableOutputError('pve3', 'uname', 'the kernel', 'nothing')), 'pve3');
+});
+
+test('warns as soon as a node has been unreachable for 30 s', () =>
+  assert.equal(createUnresponsiveHostWarning(failure('unreachable'), 30_000, 600_000, '')?.subject, 'pve2'));
+
+test('journals a retraction without advice, and none if there was no warning', async () => {
+  const harness = await EngineHarness.create();
+  await harness.drive(retractRunWarning(undefined, 'it is back', harness.context));
+  await harness.drive(
+    retractRunWarning({ type: 'warned', subject: 'pve2', what: 'it is gone', next: 'wait' }, 'it is back', harness.context),
+  );
+  assert.deepEqual(harness.events, [{ type: 'warned', subject: 'pve2', what: 'it is back', next: '', takesBack: 'it is gone' }]);
+});
+
+const pve2: Host = { name: 'pve2', own: false };
+const query = readOnlyCommand(600_000, 'uname', '-r');
+
+/** Returns a shell on which every command takes a minute, and whose process is stopped at the given time. */
+function createSlowShell(stopAtMs: number) {
+  const clock = new VirtualClock();
+  const stop = new AbortController();
+  const disconnected: string[] = [];
+  const inner: Shell = {
+    run: () => clock.sleep(60_000).then(() => answer),
+    runAll: (_host, commands) => clock.sleep(60_000).then(() => commands.map(() => answer)),
+    disconnect: ({ name }) => Promise.resolve(void disconnected.push(name)),
+  };
+  const shell = wrapShellToAbortQueriesOnStop(inner, stop.signal, clock);
+  if (stopAtMs === 0) stop.abort();
+  else clock.after(stopAtMs, () => stop.abort());
+  return { clock, shell, disconnected };
+}
+
+for (const [method, call] of [
+  ['run', (shell: Shell): Promise<unknown> => shell.run(pve2, query)],
+  ['runAll', (shell: Shell): Promise<unknown> => shell.runAll(pve2, [query])],
+] as const)
+  for (const stopAtMs of [0, 20_000])
+    test(`aborts a query of ${method} ten seconds after a stop at ${stopAtMs} ms`, async () => {
+      const { clock, shell } = createSlowShell(stopAtMs);
+      await assert.rejects(clock.drive(call(shell)), { name: 'ShellError', kind: 'no-answer', host: 'pve2' });
+      assert.equal(clock.elapsed(), stopAtMs + 10_000);
+    });
+
+for (const stopAtMs of [55_000, 65_000])
+  test(`returns the result of a query and leaves no timer behind, with a stop at ${stopAtMs} ms`, async () => {
+    const { clock, shell } = createSlowShell(stopAtMs);
+    const result = shell.run(pve2, query);
+    await clock.pass(stopAtMs + 6000);
+    assert.deepEqual([await result, clock.waiting], [answer, 0]);
+  });
+
+test('never aborts a change, and passes on an empty batch and a disconnect', async () => {
+  const { clock, shell, disconnected } = createSlowShell(0);
+  assert.equal(await clock.drive(shell.run(pve2, mutatingCommand(600_000, 'reboot'))), answer);
+  assert.deepEqual(await clock.drive(shell.runAll(pve2, [])), []);
+  await shell.disconnect(pve2);
+  assert.deepEqual(disconnected, ['pve2']);
 });

@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import type { MachinePatchStage } from '../../../src/engine/runtime.ts';
+import { checkFinalHealth } from '../../../src/engine/safety/final-health-check.ts';
+import type { PostRunGuestCheck } from '../../../src/model/guests/final-guest-state.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import { buildTestMachinePlan, buildTestPlan } from '../../plan-builders.ts';
+import { EngineHarness } from '../harness.ts';
+
+const title = 'vm 120 (shop)';
+const allWell: PostRunGuestCheck = { elsewhere: [], oldQemu: [] };
+const shopStopped: PostRunGuestCheck = { ...allWell, elsewhere: [{ vmid: 120, title, planned: 'pve2', stopped: true, why: '' }] };
+
+interface RunSetup {
+  /** The state of the guests each time that it is read. The last one repeats. */
+  readonly readings?: readonly (PostRunGuestCheck | undefined)[];
+  /** How long a probe of a machine in the stage `lamps` takes. */
+  readonly probeMs?: number;
+  /** The lamps fail their probe until this time. */
+  readonly darkForMs?: number;
+}
+
+/** Creates a run on a cluster whose only guest has no agent and listens on port 80. */
+async function createRun({ readings = [allWell], probeMs = 0, darkForMs = 0 }: RunSetup = {}): Promise<EngineHarness> {
+  const unchecked: MachinePatchStage = { name: 'unchecked', steps: {}, plan: () => Promise.resolve({ machines: [], left: [] }) };
+  const lamps: MachinePatchStage = {
+    ...unchecked,
+    name: 'lamps',
+    recoveryTarget: ({ node }) => ({
+      subject: node,
+      expected: ['guest-agent'],
+      probe: async () => {
+        await harness.clock.sleep(probeMs);
+        return [{ name: 'guest-agent', ...(harness.elapsedMs < darkForMs ? { failure: 'it is dark' } : {}) }];
+      },
+    }),
+  };
+  let reads = 0;
+  const harness: EngineHarness = await EngineHarness.create({
+    world: {
+      ...threeNodeWorld,
+      guests: { 120: { name: 'shop', on: 'pve2', inside: { address: '10.99.7.20', services: ['nginx.service'] } } },
+    },
+    later: [unchecked, lamps],
+    nodes: { readFinalGuestState: () => Promise.resolve(readings[Math.min(reads++, readings.length - 1)]) },
+  });
+  return harness;
+}
+
+function planned(...machines: readonly (readonly [stage: string, node: string])[]): RunEvent {
+  return { type: 'plan.made', plan: buildTestPlan({ machines: machines.map(([stage, node]) => buildTestMachinePlan({ stage, node })) }) };
+}
+
+function done(node: string, more: { readonly failed?: true } = {}): RunEvent {
+  return { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more };
+}
+
+function probed(...probes: readonly string[]): RunEvent {
+  return { type: 'guests.probed', turn: 'pve2', guests: [{ vmid: 120, kind: 'qemu', title, probes, address: '10.99.7.20' }] };
+}
+
+async function listUnhealthy(harness: EngineHarness): Promise<readonly string[]> {
+  const { unhealthy } = await harness.drive(checkFinalHealth(harness.context));
+  return unhealthy.map(({ subject, problem }) => `${subject}: ${problem}`);
+}
+
+test('finds nothing wrong with a run that changed nothing', async () => {
+  const harness = await createRun({ readings: [undefined] });
+  assert.deepEqual(await harness.drive(checkFinalHealth(harness.context)), { after: undefined, unhealthy: [] });
+});
+
+test('probes only the machines that were patched successfully, for three minutes', async () => {
+  const harness = await createRun({ readings: [undefined], darkForMs: Infinity });
+  await harness.record(
+    planned(['lamps', 'hall'], ['lamps', 'attic'], ['lamps', 'cellar'], ['unchecked', 'switch'], ['removed', 'bell']),
+    ...[done('hall'), done('attic', { failed: true }), done('switch'), done('bell')],
+  );
+  const unresponsive = [{ subject: 'hall', problem: 'guest-agent does not answer (it is dark)' }];
+  assert.deepEqual(await harness.drive(checkFinalHealth(harness.context)), {
+    after: { ...allWell, unresponsive },
+    unhealthy: unresponsive,
+  });
+  assert.equal(Math.floor(harness.elapsedMs / 60_000), 3);
+});
+
+test('tolerates a brief outage', async () => {
+  const harness = await createRun({ darkForMs: 120_000 });
+  await harness.record(planned(['lamps', 'hall']), done('hall'));
+  assert.deepEqual(await listUnhealthy(harness), []);
+});
+
+for (const [probeMs, unhealthy] of [
+  [15_000, []],
+  [15_001, [`${title}: it is stopped or shutting down`]],
+] as const)
+  test(`${unhealthy.length === 0 ? 'does not read' : 'reads'} the guests again after probes of ${probeMs} ms`, async () => {
+    const harness = await createRun({ readings: [allWell, shopStopped], probeMs });
+    await harness.record(planned(['lamps', 'hall']), done('hall'));
+    assert.deepEqual(await listUnhealthy(harness), unhealthy);
+  });
+
+test('reports a stopped guest once, without waiting for its probes', async () => {
+  const harness = await createRun({ readings: [shopStopped] });
+  await harness.record(probed('guest-agent'));
+  assert.deepEqual(await listUnhealthy(harness), [`${title}: it is stopped or shutting down`]);
+  assert.deepEqual(harness.commands, []);
+});
+
+test('holds a guest to the probes that it passed before its first restart', async () => {
+  const harness = await createRun();
+  await harness.record(probed('tcp://:80', 'guest-agent'), probed('tcp://:80'));
+  assert.deepEqual(await listUnhealthy(harness), [`${title}: guest-agent does not answer (No QEMU guest agent configured)`]);
+});
+
+test("leaves a probe of a patched guest to the guest's own stage", async () => {
+  const harness = await createRun();
+  await harness.record(probed('guest-agent'), planned(['lamps', title]), done(title));
+  assert.deepEqual(await listUnhealthy(harness), []);
+});

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  assertEnoughTimeToPatchMachine,
+  getConfiguredWindowStatus,
+  getNextWindowOpeningMs,
+  listClosedWindowFindings,
+} from '../../../src/engine/safety/time-left.ts';
+import { PauseError } from '../../../src/model/run/pause.ts';
+import { config } from '../../builders.ts';
+import { EngineHarness } from '../harness.ts';
+
+const minuteMs = 60_000;
+const sundayAt = (hour: number, minute = 0, second = 0): number => Date.UTC(2026, 2, 1, hour, minute, second);
+const inWindow = (window: string): object => ({ windows: [window], time_zone: 'UTC' });
+
+/** Returns the pause that refuses a turn with a reboot of one minute and an upgrade of the given length. */
+function findRefusal({ context }: EngineHarness, upgradeMs: number): PauseError | undefined {
+  const parts = [
+    { what: 'upgrade', ms: upgradeMs },
+    { what: 'reboot', ms: minuteMs },
+  ];
+  try {
+    assertEnoughTimeToPatchMachine('pve2', parts, context);
+    return undefined;
+  } catch (error) {
+    if (error instanceof PauseError) return error;
+    throw error;
+  }
+}
+
+test('starts no machine while the window is closed, and says when the next one opens', async () => {
+  const pause = findRefusal(await EngineHarness.create({ config: inWindow('sun 04:45-06:00') }), 0);
+  assert.deepEqual([pause?.code, pause?.reason.seen], ['window.closed', 'the next one opens in 45 min']);
+});
+
+test('starts a machine only if its whole turn fits into the window', async () => {
+  const harness = await EngineHarness.create({ config: inWindow('sun 03:00-04:30') });
+  assert.equal(findRefusal(harness, 29 * minuteMs), undefined);
+  assert.equal(findRefusal(harness, 29 * minuteMs + 1)?.code, 'window.closed');
+  assert.equal(
+    findRefusal(harness, 39 * minuteMs)?.reason.seen,
+    'its turn takes about 40 min (upgrade 39 min, reboot 1 min), but only 30 min remain, so it would overrun by 10 min',
+  );
+});
+
+test('starts a machine only if the run can end within its time limit', async () => {
+  const harness = await EngineHarness.create({ config: { deadlines: { run: 60 } } });
+  await harness.clock.pass(harness.context.state().beganAtMs + 20 * minuteMs - harness.clock.now());
+  assert.equal(findRefusal(harness, 39 * minuteMs), undefined);
+  assert.equal(findRefusal(harness, 39 * minuteMs + 1)?.code, 'run.deadline');
+  const lateness = [1, 100_400, 140_000].map(
+    (ms) => /would end (.*) too late/.exec(findRefusal(harness, 39 * minuteMs + ms)?.reason.seen ?? '')?.[1],
+  );
+  assert.deepEqual(lateness, ['1 s', '1 min 40 s', '2 min']);
+});
+
+test('does not count a pause towards the time limit', async () => {
+  const harness = await EngineHarness.create({ config: { deadlines: { run: 60 } } });
+  await harness.record({ type: 'run.paused', code: 'asked', what: '', seen: '', next: '' });
+  await harness.clock.pass(120 * minuteMs);
+  await harness.resume();
+  assert.equal(findRefusal(harness, 50 * minuteMs), undefined);
+});
+
+test('blocks a run only outside the configured windows', () => {
+  const windowed = config(inWindow('sun 04:00-05:00'));
+  assert.deepEqual(getConfiguredWindowStatus(config(), sundayAt(3)), { kind: 'always' });
+  assert.deepEqual(listClosedWindowFindings(config(), sundayAt(3)), []);
+  assert.deepEqual(listClosedWindowFindings(windowed, sundayAt(4)), []);
+  assert.deepEqual(
+    listClosedWindowFindings(windowed, sundayAt(3, 15)).map(({ check, severity, subject, seen }) => [check, severity, subject, seen]),
+    [['window', 'blocker', 'cluster', 'the next one opens in 45 min']],
+  );
+});
+
+test('finds the minute at which the next window opens, or the present if one is open', () => {
+  const windowed = config(inWindow('sun 04:00-05:00'));
+  assert.equal(getNextWindowOpeningMs(windowed, sundayAt(3, 15, 20)), sundayAt(4));
+  assert.equal(getNextWindowOpeningMs(windowed, sundayAt(4, 15, 20)), sundayAt(4, 15, 20));
+});
