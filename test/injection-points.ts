@@ -12,15 +12,16 @@ import type { ShellHooks } from '../sim/runtime/shell.ts';
  * - `states`: the first call after an event in the world or the journal. Consecutive package changes count as one event.
  * - `changes`: a modifying call with a new command line. Only here can an effect lose its response, or a kill after the call differ from a
  * kill before it.
+ * - `waits`: the first call that repeats an earlier one since the last event, which means that the run is polling inside a wait.
  * - `writes`: a write to the state folder.
  */
-export type InjectionPointKind = 'states' | 'changes' | 'writes';
+export type InjectionPointKind = 'states' | 'changes' | 'waits' | 'writes';
 
 export type InjectionPointsByKind = Readonly<Record<InjectionPointKind, Set<number>>>;
 
 /** Collects the distinct calls and writes of a run, numbered from 1 across all restarts of proxroll. */
 export class InjectionPointCollector {
-  readonly turns: InjectionPointsByKind = { states: new Set(), changes: new Set(), writes: new Set() };
+  readonly turns: InjectionPointsByKind = { states: new Set(), changes: new Set(), waits: new Set(), writes: new Set() };
   readonly #known: Set<string>;
   #pathHash: string;
 
@@ -37,6 +38,8 @@ export class InjectionPointCollector {
     let last = '';
     let state = '';
     let writes = 0;
+    const commandsInState = new Set<string>();
+    let isPolling = false;
     world.log.listen(({ event: { type } }) => {
       if (type !== 'package.changed' || type !== last) eventCount++;
       last = type;
@@ -52,7 +55,16 @@ export class InjectionPointCollector {
         this.#known.add(this.#pathHash);
         const now = `${eventCount}/${agent.disk.writes}`;
         if (isNew && now !== state) this.turns.states.add(count);
+        if (now !== state) {
+          commandsInState.clear();
+          isPolling = false;
+        }
         state = now;
+        if (!isPolling && commandsInState.has(`${host} ${commandLines}`)) {
+          isPolling = true;
+          if (isNew) this.turns.waits.add(count);
+        }
+        commandsInState.add(`${host} ${commandLines}`);
         const changes = commands.some(({ effect }) => effect === 'changes');
         if (isNew && changes && !seenCommands.has(`${host} ${commandLines}`)) this.turns.changes.add(count);
         seenCommands.add(`${host} ${commandLines}`);

@@ -10,6 +10,8 @@ import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
 import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
 import type { Scenario } from '../sim/scenario/scenario.ts';
+import { createWindowWait, isToldToWaitForWindow } from '../sim/scenario/window-wait.ts';
+import { listCancellationProblems } from './cancelled-runs.ts';
 import { generateSeedWorld, formatSeedWorld } from './seed-world.ts';
 import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
 import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
@@ -65,7 +67,11 @@ function generateScenario(seed: number): GeneratedScenario {
   const { world: uniformWorld, hooks } = drawHooks(seed, drawn.world, ownNode);
   const { timer, ...start } = drawStart(seed);
   const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
-  const { drain, work = [], world = uniformWorld } = (start.trigger === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
+  const {
+    drain,
+    work = [],
+    world = uniformWorld,
+  } = (start.trigger === undefined && start.approved === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
   const actions = work.map((entry) => ({ ...scenarioActionSchema.parse(entry), nth: 1 }));
   return {
     scenario: {
@@ -83,6 +89,7 @@ function generateScenario(seed: number): GeneratedScenario {
     work,
     drawn: [
       ...formatSeedWorld({ ...drawn, config }),
+      ...(start.approved === 'shown' ? ['started by an operator with the plan that was shown'] : []),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
       ...(drain === undefined ? [] : [`drains ${drain}`]),
       ...(world === uniformWorld ? [] : ['some of the other nodes already run Proxmox VE 9']),
@@ -98,7 +105,7 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
   const files: Record<string, string> = {};
   const drawProgram = (name: string): string => {
     const once = (exitCode: number) => `test -e /root/${name} || { touch /root/${name}; exit ${exitCode}; }`;
-    files[`/usr/local/sbin/${name}`] = `#!/bin/sh\n${stream.pick(['true', 'sleep 20', 'sleep 600 &', once(75), once(1)])}\n`;
+    files[`/usr/local/sbin/${name}`] = `#!/bin/sh\n${stream.pick(['true', 'sleep 20', 'sleep 600 &', 'sleep 780', once(75), once(1)])}\n`;
     return `/usr/local/sbin/${name}`;
   };
   const scopes = stream.shuffled(['run', 'nodes', 'guests', 'machines']).slice(0, 1 + stream.int(4));
@@ -156,10 +163,14 @@ function drawUpgradedNodes(stream: RandomStream, world: WorldSpec, drained: stri
 
 type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };
 
-/** The timer starts a quarter of the worlds. Only a few of those lack a required approval, because a blocked run tests nothing else. */
+/**
+ * The timer starts a quarter of the worlds. Only a few of those lack a required approval, because a blocked run tests nothing else. An
+ * operator starts the others, bound to the plan that was shown or, as with `systemctl start`, to none.
+ */
 function drawStart(seed: number): StartOptions {
   const stream = new SeededRandom(seed).stream('start');
-  if (!stream.chance(0.25)) return {};
+  if (!stream.chance(0.25))
+    return { ...(stream.chance(0.3) ? { approved: 'shown' } : {}), ...(stream.chance(0.4) ? { timer: 'approved-plans' } : {}) };
   if (stream.chance(0.4)) return { trigger: 'timer' };
   if (stream.chance(0.7)) return { trigger: 'timer', timer: 'approved-plans', approved: 'stored' };
   const intent = 'Whatever goes wrong, the timer must start nothing without an approval';
@@ -173,21 +184,27 @@ const scenarioDefaults: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' |
   expect: { run: 'finished' },
 };
 
-async function findProblems(
-  { ending, earlierEndings, problems }: ScenarioResult,
-  scenario: Scenario,
-  main: AgentMain,
-): Promise<readonly string[]> {
+async function findProblems(result: ScenarioResult, scenario: Scenario, main: AgentMain): Promise<readonly string[]> {
+  const { ending, earlierEndings, problems, cancelledAt } = result;
   const broken = [
     ...problems.filter((text) => text.startsWith('invariant')),
     ...[...earlierEndings, ending].flatMap(findUnexpectedFailure),
   ];
+  if (cancelledAt !== undefined) return [...broken, ...listCancellationProblems(result, true)];
   if (ending.kind === 'finished') return broken;
+  if (ending.kind === 'paused' && ending.needsOperator === true && isToldToWaitForWindow(ending))
+    return [...broken, `the timer does not resume a run that waits for the next window (${ending.code ?? ''}: ${ending.what ?? ''})`];
   // A run with a one-hour deadline expires before the faults heal, and is right to pause for that reason.
   if (ending.kind === 'paused' && ending.code === 'run.deadline') return broken;
   // A run that cannot finish in this world without faults is not required to finish with them.
   const { chance: _chance, ...withoutFaults } = scenario;
-  const baseline = await runScenario(withoutFaults, main);
+  const baseline = await runScenario(withoutFaults, main, {
+    resumePolicy: {
+      afterMs: 900_000,
+      times: 'after_first_node' in scenario.config ? 1 : 0,
+      getWindowWaitMs: createWindowWait(scenario.config),
+    },
+  });
   return baseline.ending.kind === 'finished' ? [...broken, ...problems.filter((text) => !text.startsWith('invariant'))] : broken;
 }
 

@@ -2,18 +2,12 @@
  * The less common settings that a seed may enable, each with the changes to the world that make it relevant. Every setting has two random
  * streams of its own, one for whether it is enabled and one for its details, so adding a setting does not change the others.
  */
+import { formatMinuteOfDay, minutesPerDay } from '../src/model/time/maintenance-window.ts';
 import type { SeededRandom, RandomStream } from '../sim/runtime/random.ts';
+import { randomAlertName } from '../sim/swarm/fault-draws.ts';
+import { addBackupServer, addNameServers, addStorageServer, drawClientWork } from './seed-servers.ts';
 import type { SeedWorld } from './seed-world.ts';
-import type {
-  UnifiDeviceSpec,
-  GuestSpec,
-  OsSpec,
-  MachineSpec,
-  NodeSpec,
-  PackageSpec,
-  ClientWorkSpec,
-  UpdateCommandSpec,
-} from '../sim/world/spec.ts';
+import type { UnifiDeviceSpec, GuestSpec, OsSpec, MachineSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
 
 interface Setting {
   /** The probability that a suitable world gets this setting. */
@@ -163,27 +157,15 @@ const settings: Readonly<Record<string, Setting>> = {
   machines: {
     chance: 0.3,
     set: (drawn, stream) => {
-      const [pbs] = Object.entries(drawn.world.guests ?? {}).filter(
-        ([, guest]) => (guest.kind ?? 'qemu') === 'qemu' && guest.ha === undefined,
+      const machines = { '192.0.2.5': drawNas(stream), '192.0.2.6': { name: 'media', ...drawOperatingSystem(stream) } };
+      return withConfig(
+        { ...drawn, world: { ...drawn.world, machines } },
+        { machines: { nas: { kind: 'omv', host: '192.0.2.5', wave: stream.int(2) }, media: { kind: 'linux', host: '192.0.2.6' } } },
       );
-      const guests =
-        pbs === undefined ? {} : { [pbs[0]]: { ...pbs[1], config: { ...pbs[1].config, agent: '1' }, inside: drawBackupServer(stream) } };
-      const world = {
-        ...drawn.world,
-        guests: { ...drawn.world.guests, ...guests },
-        machines: { '192.0.2.5': drawNas(stream), '192.0.2.6': { name: 'media', ...drawOperatingSystem(stream) } },
-      };
-      const machines = {
-        ...(pbs === undefined ? {} : { backup: { kind: 'pbs', vmid: Number(pbs[0]), name: pbs[1].name ?? '' } }),
-        nas: { kind: 'omv', host: '192.0.2.5', wave: stream.int(2) },
-        media: { kind: 'linux', host: '192.0.2.6' },
-      };
-      // A guest may be patched only once, so the backup server is removed from `guests.patch`.
-      const { patch = {}, ...others } = drawn.config['guests'] as { readonly patch?: Readonly<Record<string, unknown>> };
-      const rest = Object.fromEntries(Object.entries(patch).filter(([vmid]) => vmid !== pbs?.[0]));
-      return withConfig({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
     },
   },
+  'name servers': { chance: 0.15, set: addNameServers },
+  'backup server': { chance: 0.3, set: addBackupServer },
   'update commands': {
     chance: 0.25,
     suits: ({ config }) => Object.keys(getPatchedGuests(config)).length > 0,
@@ -204,25 +186,7 @@ const settings: Readonly<Record<string, Setting>> = {
       return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
     },
   },
-  // A NAS runs in a VM. The guests that use its storage may be shut down, because otherwise the run would just be refused.
-  'a guest that serves storage': {
-    chance: 0.2,
-    set: (drawn, stream) => {
-      const candidates = Object.entries(drawn.world.guests ?? {}).filter(([, { ha, status }]) => ha === undefined && status === 'running');
-      const [server, ...others] = candidates.filter(([, { storage }]) => storage !== 'tank');
-      if (server === undefined) return drawn;
-      const consumers = others.filter(() => stream.chance(0.6));
-      const moved = consumers.map(([vmid, guest]) => [vmid, { ...guest, storage: 'nas' }] as const);
-      const { guests } = drawn.config as { readonly guests: { readonly by_vmid: object } };
-      const stopped = Object.fromEntries([server, ...consumers].map(([vmid]) => [vmid, 'shutdown']));
-      const world = {
-        ...drawn.world,
-        storages: { ...drawn.world.storages, nas: { type: 'nfs', servedBy: Number(server[0]) } },
-        guests: { ...drawn.world.guests, ...Object.fromEntries(moved) },
-      };
-      return withConfig({ ...drawn, world }, { guests: { ...guests, by_vmid: { ...guests.by_vmid, ...stopped } } });
-    },
-  },
+  'a guest that serves storage': { chance: 0.2, set: addStorageServer },
   'guest agents that start late': {
     chance: 0.3,
     set: (drawn, stream) =>
@@ -272,7 +236,7 @@ const settings: Readonly<Record<string, Setting>> = {
       const names = Object.keys(drawn.world.nodes);
       const replicated = withGuests(drawn, (guest) => {
         const others = names.filter((name) => name !== guest.on);
-        if (guest.ha !== undefined || guest.storage === 'local' || !stream.chance(0.4)) return guest;
+        if (guest.ha !== undefined || guest.storage !== undefined || !stream.chance(0.4)) return guest;
         return {
           ...guest,
           storage: 'tank',
@@ -318,18 +282,51 @@ const settings: Readonly<Record<string, Setting>> = {
       });
     },
   },
+  // Every world starts on a Sunday at 04:00 UTC. Two short windows fall into the time with faults, and the third is long enough for any run.
   windows: {
-    chance: 0.15,
-    // Every world starts on a Sunday at 04:00 UTC. The second window is open when the faults have ended.
-    set: (drawn, stream) =>
+    chance: 0.35,
+    set: (drawn, stream) => {
+      const [timeZone, offsetMinutes] = stream.pick([['UTC', 0] as const, ['Europe/Berlin', 60] as const]);
+      const at = (minutes: number): string => formatMinuteOfDay((240 + offsetMinutes + minutes) % minutesPerDay);
+      // Without earlier runs, a node is started only if half an hour is left.
+      const drawLength = (): number => 32 + stream.int(stream.pick([4, 30]));
+      const first = `${stream.chance(0.2) ? 'sat 22:00' : `sun ${at(0)}`}-${at(drawLength())}`;
+      return withConfig(drawn, {
+        windows: [first, `sun ${at(75)}-${at(75 + drawLength())}`, `daily ${at(180)}-${at(1320)}`],
+        time_zone: timeZone,
+      });
+    },
+  },
+  alertmanager: {
+    chance: 0.2,
+    set: (drawn) =>
       withConfig(
-        drawn,
-        stream.pick([
-          { windows: ['sun 04:00-05:00', 'sun 05:30-23:59'], time_zone: 'UTC' },
-          { windows: ['sun 05:00-06:30', 'sun 07:10-23:59'], time_zone: 'Europe/Berlin' },
-          { windows: ['sat 22:00-04:40', 'sun 06:02-23:00'], time_zone: 'UTC' },
-        ]),
+        { ...drawn, world: { ...drawn.world, alertmanager: '192.0.2.9:9093' } },
+        { alertmanager: { server: 'http://192.0.2.9:9093', wait_for: [randomAlertName] } },
       ),
+  },
+  after_first_node: {
+    chance: 0.1,
+    set: (drawn, stream) => withConfig(drawn, { after_first_node: stream.pick(['wait', 'wait-for-new-kernel']) }),
+  },
+  never_migrate_to: {
+    chance: 0.15,
+    suits: ({ world }) => Object.keys(world.nodes).length > 3,
+    set: (drawn, stream) => withConfig(drawn, { never_migrate_to: [stream.pick(Object.keys(drawn.world.nodes))] }),
+  },
+  vm_memory: { chance: 0.1, set: (drawn) => withConfig(drawn, { vm_memory: 'used' }) },
+  backups: { chance: 0.1, set: (drawn) => withConfig(drawn, { backups: { newest: '3d' } }) },
+  guests_at_once: {
+    chance: 0.2,
+    set: (drawn, stream) => withConfig(drawn, { limits: { ...getLimits(drawn), guests_at_once: 1 + stream.int(3) } }),
+  },
+  reboot_by_node: {
+    chance: 0.3,
+    suits: ({ config }) => 'reboot_by' in config,
+    set: (drawn, stream) =>
+      withConfig(drawn, {
+        reboot_by_node: { [stream.pick(Object.keys(drawn.world.nodes))]: stream.pick(['normal', 'auto', 'soft', 'quick']) },
+      }),
   },
   'deadlines.run': {
     chance: 0.1,
@@ -463,24 +460,6 @@ function drawOperatingSystem(stream: RandomStream): OsSpec {
   };
 }
 
-function drawWork(stream: RandomStream, what: Pick<ClientWorkSpec, 'task' | 'writer' | 'of'>): readonly ClientWorkSpec[] {
-  return Array.from({ length: stream.int(4) }, () => ({ ...what, afterMs: 60_000 * stream.int(90), forMs: 60_000 * (1 + stream.int(20)) }));
-}
-
-function drawBackupServer(stream: RandomStream): OsSpec {
-  const all = [
-    { name: 'proxmox-backup-server', from: '4.0.20-1', to: '4.1.0-1' },
-    { name: 'proxmox-kernel-6.17.4-1-pve-signed', to: '6.17.4-1' },
-  ];
-  return {
-    product: 'pbs',
-    pending: all.filter(() => stream.chance(0.7)),
-    services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'],
-    stores: { tank: '', usb: stream.chance(0.3) ? 'type=read-only,message=disk is away' : '' },
-    work: drawWork(stream, { task: 'backup', of: 'tank:vm/105' }),
-  };
-}
-
 function drawNas(stream: RandomStream): MachineSpec {
   const all = [
     { name: 'openmediavault', from: '8.5.6-1', to: '8.5.7-1' },
@@ -493,7 +472,7 @@ function drawNas(stream: RandomStream): MachineSpec {
     services: ['smbd.service'],
     settings: stream.chance(0.3) ? ['nfs'] : [],
     changesSettings: ['samba'],
-    work: drawWork(stream, { writer: 'alice', of: '/srv/data/report.odt' }),
+    work: drawClientWork(stream, { writer: 'alice', of: '/srv/data/report.odt' }),
     ...(stream.chance(0.1) ? { failing: ['openmediavault'] } : {}),
     ...(stream.chance(0.05) ? { hangsOnceUpgraded: true } : {}),
   };

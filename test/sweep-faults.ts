@@ -5,6 +5,10 @@
 import { configSchema } from '../src/config/schema.ts';
 import { getGuestPolicy } from '../src/model/guests/evacuation-method.ts';
 import { agentFaults } from '../sim/faults/agent.ts';
+import { aptFaults } from '../sim/faults/apt.ts';
+import { operatorFaults } from '../sim/faults/operator.ts';
+import { createWindowWait } from '../sim/scenario/window-wait.ts';
+import { listCancellationProblems } from './cancelled-runs.ts';
 import { type Fault, type FaultContext, injectFault } from '../sim/faults/fault.ts';
 import { nodeFaults } from '../sim/faults/node.ts';
 import { createSimOperator } from '../sim/scenario/operator.ts';
@@ -26,6 +30,10 @@ export interface SweepFault {
    * guest (such as a container whose migration failed), and the HA manager may leave guests on other nodes.
    */
   readonly harms?: 'link' | 'power' | 'peer';
+  /** True if the fault changes what there is to do, so that the scenario's expectations about the nodes and guests do not apply. */
+  readonly changesOutcome?: true;
+  /** The maintenance windows that the fault needs, in UTC. A scenario that has its own keeps them. */
+  readonly windows?: readonly string[];
   /** The kinds of injection points to use when duplicates are skipped. The default is `states` or `writes`, depending on `counts`. */
   readonly among?: readonly InjectionPointKind[];
 }
@@ -64,6 +72,11 @@ const outageMs = 60_000;
 /** This allows time for the guests of a node that lost power, which start one after another. */
 const settleMs = 120_000;
 
+/** Every scenario starts on a Sunday at 04:00 UTC. */
+const sweepWindows = ['daily 04:00-06:00', 'daily 07:00-03:00'];
+const dayMs = 86_400_000;
+const windowEndOfDayMs = 6 * 3_600_000;
+
 export const sweepFaults: readonly SweepFault[] = [
   { title: 'killed before, back at once', counts: 'calls', at: (isTarget) => kill(isTarget, 'before', soonMs) },
   { title: 'killed before, back later', counts: 'calls', at: (isTarget) => kill(isTarget, 'before', laterMs) },
@@ -87,6 +100,10 @@ export const sweepFaults: readonly SweepFault[] = [
   { title: 'disk full', counts: 'writes', at: injectAtWrite(agentFaults.diskFull()) },
   // Writes need their own kill fault, because there may be no shell call between two writes.
   { title: 'killed as it writes', counts: 'writes', at: injectAtWrite(agentFaults.kill(soonMs)) },
+  { title: 'paused', counts: 'calls', at: injectAtCall(() => operatorFaults.acts({ kind: 'pauses' })), among: ['states', 'waits'] },
+  { title: 'cancelled', counts: 'calls', at: injectAtCall(() => operatorFaults.acts({ kind: 'stops' })), among: ['states', 'waits'] },
+  { title: 'repository moves', counts: 'calls', at: injectAtCall(publishNewManager), changesOutcome: true },
+  { title: 'window closes', counts: 'calls', at: injectAtCall(closeWindow), among: ['states', 'waits'], windows: sweepWindows },
 ];
 
 /**
@@ -118,9 +135,11 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
     return is;
   };
   const expect = fault.harms === undefined ? scenario.expect : relaxExpectations(scenario, fault.harms);
-  const rehearsal = await runScenario({ ...scenario, expect }, main, {
+  const addsWindows = fault.windows !== undefined && !('windows' in scenario.config);
+  const config = addsWindows ? { ...scenario.config, windows: fault.windows, time_zone: 'UTC' } : scenario.config;
+  const rehearsal = await runScenario({ ...scenario, config, expect: fault.changesOutcome === true ? { run: expect.run } : expect }, main, {
     hooks: [fault.at(isTarget)],
-    resumePolicy: buildResumePolicy(scenario),
+    resumePolicy: { ...buildResumePolicy(config), ...(addsWindows ? { getWindowWaitMs: createWindowWait(config) } : {}) },
     settleMs,
   });
   return { rehearsal, count, wrong: findProblems(rehearsal, scenario, fault) };
@@ -132,12 +151,16 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
  * or that the HA manager moves elsewhere.
  */
 function findProblems(
-  { ending, problems, earlierEndings }: ScenarioResult,
+  result: ScenarioResult,
   { expect, world, drain, do: allActions }: Scenario,
-  { harms }: SweepFault,
+  { title, harms }: SweepFault,
 ): readonly string[] {
+  const { ending, problems, earlierEndings, cancelledAt } = result;
+  const broken = problems.filter((text) => text.startsWith('invariant'));
   // The last action of a drain scenario ends the maintenance, so it does not count as a fault.
   const actions = drain === undefined ? allActions : allActions.slice(0, -1);
+  if (title === 'cancelled' && cancelledAt !== undefined)
+    return [...broken, ...listCancellationProblems(result, actions.length > 0 || expect.run !== 'finished')];
   // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
   const isServed = Object.values(world.storages ?? {}).some(({ servedBy }) => servedBy !== undefined);
   const stayDown =
@@ -146,14 +169,13 @@ function findProblems(
   // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
   if (expect.run === 'finished' && actions.length === 0 && !stayDown)
     return earlierEndings.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
-  const broken = problems.filter((text) => text.startsWith('invariant'));
   return ['stuck', 'failed'].includes(ending.kind) && 'why' in ending ? [`the end is ${ending.kind} (${ending.why})`, ...broken] : broken;
 }
 
 /**
  * The simulated operator follows a pause's advice after ten minutes and resumes. Eight attempts outlast the longest wait in any scenario.
  */
-function buildResumePolicy({ config }: Scenario): ResumePolicy {
+function buildResumePolicy(config: Scenario['config']): ResumePolicy {
   return { afterMs: 600_000, times: 8, repair: createSimOperator(config) };
 }
 
@@ -259,6 +281,21 @@ function cutPeerPower(isTarget: TargetPredicate): (context: FaultContext) => She
     if (victim !== undefined) injectFault(context, nodeFaults.powerCycles(victim));
     return undefined;
   });
+}
+
+function injectAtCall(createFault: (context: FaultContext) => Fault): SweepFault['at'] {
+  return (isTarget) => injectOnce(isTarget, 'before', (context) => void injectFault(context, createFault(context)));
+}
+
+function publishNewManager({ world, agent }: FaultContext): Fault {
+  const { pve } = world.node(agent.ownNode);
+  const nodes = world.nodes.filter((node) => node.pve === pve).map(({ name }) => name);
+  return aptFaults.published(nodes, [{ name: 'pve-manager', to: pve === 8 ? '8.4.99' : '9.1.99' }]);
+}
+
+/** Sets the clocks forward to the end of the first window, because a run would not begin any work if the end were near. */
+function closeWindow({ world }: FaultContext): Fault {
+  return agentFaults.clockJumps(Math.max(0, windowEndOfDayMs - (world.timers.now() % dayMs)));
 }
 
 function injectAtWrite(fault: Fault): SweepFault['at'] {

@@ -17,17 +17,22 @@ function createTemporaryFault(title: string, forMs: number, setActive: (alertman
   };
 }
 
+export const alertmanagerFaults = {
+  goesDown: (how: 'stops' | 'is-killed', forMs: number): Fault =>
+    createTemporaryFault(`Alertmanager ${how.replace('-', ' ')} and stays down`, forMs, (alertmanager, isDown) =>
+      isDown ? alertmanager.goDown(how) : alertmanager.start(),
+    ),
+  receives: (alert: string, instance: string, forMs: number): Fault =>
+    createTemporaryFault(`${alert} (${instance}) fires`, forMs, (alertmanager, isFiring) =>
+      alertmanager.setFiring(alert, instance, isFiring),
+    ),
+} as const;
+
 export const alertmanagerFaultSyntax = [
   ...(['stops', 'is-killed'] as const).map((how) =>
-    defineFaultSyntax({ alertmanager: z.literal(how), for: timeSpanSchema }, (fields) =>
-      createTemporaryFault(`Alertmanager ${how.replace('-', ' ')} and stays down`, fields.for, (alertmanager, isDown) =>
-        isDown ? alertmanager.goDown(how) : alertmanager.start(),
-      ),
-    ),
+    defineFaultSyntax({ alertmanager: z.literal(how), for: timeSpanSchema }, (fields) => alertmanagerFaults.goesDown(how, fields.for)),
   ),
   defineFaultSyntax({ alertmanager: z.literal('receives'), alert: z.string(), instance: z.string(), for: timeSpanSchema }, (fields) =>
-    createTemporaryFault(`${fields.alert} (${fields.instance}) fires`, fields.for, (alertmanager, isFiring) =>
-      alertmanager.setFiring(fields.alert, fields.instance, isFiring),
-    ),
+    alertmanagerFaults.receives(fields.alert, fields.instance, fields.for),
   ),
 ];

@@ -33,6 +33,8 @@ export interface FaultContext {
   readonly calls: CallFaultInjector;
   /** Performs an operator's action on proxroll. */
   readonly person: (action: OperatorAction) => void;
+  /** Returns true between the first and the last event of a run, as `proxroll status` would show it. */
+  readonly hasUnfinishedRun: () => boolean;
 }
 
 export function injectFault(context: FaultContext, fault: Fault): void {

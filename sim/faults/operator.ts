@@ -1,7 +1,8 @@
 /** Actions that an operator takes during a run, on the cluster or on proxroll itself. */
 import { z } from 'zod';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
-import type { Fault, OperatorAction } from './fault.ts';
+import { startClientWork } from '../services/client-work.ts';
+import type { Fault, FaultContext, OperatorAction } from './fault.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { World } from '../world/world.ts';
 import { aptFaults } from './apt.ts';
@@ -33,6 +34,11 @@ export const operatorFaults = {
         node.backupTasks = node.backupTasks.filter((other) => other !== task);
       });
     },
+  }),
+  /** Unlike `startsServerTask`, this fails if the server is down or its datastore is offline. */
+  startsClientBackup: (server: string, takesMs: number): Fault => ({
+    title: `a client starts a backup to ${server}`,
+    inject: ({ world }) => startClientWork(world, world.node(server), [{ task: 'backup', of: 'tank:host/laptop', forMs: takesMs }]),
   }),
   stopsNode: (node: string): Fault => ({
     title: `${node} is shut down by hand`,
@@ -87,6 +93,13 @@ export const operatorFaults = {
   }),
   acts: (action: OperatorAction): Fault => ({ title: describeOperatorAction(action), inject: ({ person }) => person(action) }),
 } as const;
+
+/** Returns what `proxroll cancel` does at this moment, or `undefined` if there is nothing to cancel or no node to type it on. */
+export function chooseCancelAction({ world, agent, hasUnfinishedRun }: FaultContext): OperatorAction | undefined {
+  if (!world.node(agent.ownNode).alive) return undefined;
+  if (agent.alive) return { kind: 'stops' };
+  return hasUnfinishedRun() ? { kind: 'abandons' } : undefined;
+}
 
 /** `qm stop` and `qm shutdown` also tell the HA manager to keep the guest stopped. */
 function requestHaStop(guest: SimGuest, { ha }: World): void {

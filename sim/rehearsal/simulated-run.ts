@@ -152,12 +152,14 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
 export function toAgentExit(outcome: RunOutcome): AgentExit {
   if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
-  const { code = '', what = '', acceptable = [] } = outcome.state.paused ?? {};
+  const { code = '', what = '', next = '', acceptable = [] } = outcome.state.paused ?? {};
   const drained = findDrainedNode(outcome.state);
   return {
     kind: 'paused',
     code,
     what,
+    advice: next,
+    ...(outcome.kind === 'needs-operator' ? { needsOperator: true } : {}),
     ...(drained === undefined ? {} : { drainedNode: drained.node, differences: acceptable.map(({ id }) => id) }),
   };
 }

@@ -4,7 +4,7 @@ import { operatorFaults } from '../faults/operator.ts';
 import { releaseFaults } from '../faults/release.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { getNewestKernel } from '../hosts/node.ts';
-import type { ScenarioEnding } from './runner-types.ts';
+import type { OperatorDecision, ScenarioEnding } from './runner-types.ts';
 import type { World } from '../world/world.ts';
 import { nodeDownCauses } from '../guests/stop-causes.ts';
 
@@ -15,15 +15,26 @@ type RawConfig = Readonly<Record<string, unknown>>;
  * Creates an operator whose configuration edits accumulate across pauses.
  *
  * @param config The initial configuration.
+ * @param startsOver Whether the operator prefers a new run to `moved_packages: go-on` when a pause offers both.
  */
-export function createSimOperator(config: RawConfig): (context: FaultContext, ending: ScenarioEnding) => void {
+export function createSimOperator(
+  config: RawConfig,
+  startsOver = false,
+): (context: FaultContext, ending: ScenarioEnding) => OperatorDecision {
   let written = config;
   return (context, ending) => {
     const code = 'code' in ending ? ending.code : undefined;
+    const mayGoOn =
+      !startsOver && written['moved_packages'] !== 'go-on' && 'advice' in ending && ending.advice?.includes('moved_packages') === true;
+    if (code === 'plan.moved' && !mayGoOn) {
+      followPauseAdvice(context, ending);
+      return 'start-over';
+    }
     const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
     const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
+    return 'resume';
   };
 }
 
@@ -39,6 +50,7 @@ function dropDeletedGuests(config: RawConfig, world: World): RawConfig | undefin
 const configEditsByPauseCode: Readonly<Record<string, (config: RawConfig) => RawConfig>> = {
   // The operator has inspected the error and decided that it is harmless.
   'rejoin.kernel-error': () => ({ kernel_errors: 'warn' }),
+  'plan.moved': () => ({ moved_packages: 'go-on' }),
   'trial.failed': () => ({ new_kernel: 'boot' }),
   'run.deadline': ({ deadlines }) => ({ deadlines: { ...(deadlines as RawConfig | undefined), run: 14 * 24 * 60 } }),
 };

@@ -1,4 +1,5 @@
 /** The options and outcomes of the scenario runner. */
+import type { RunEvent } from '../../src/model/run/event.ts';
 import type { FaultContext } from '../faults/fault.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
@@ -10,6 +11,10 @@ export interface AgentExit {
   readonly code?: string;
   /** The pause message, if the run paused. */
   readonly what?: string;
+  /** The advice of the pause. */
+  readonly advice?: string;
+  /** True if the process left a paused run as it was, because only an operator may resume it. */
+  readonly needsOperator?: true;
   /** The node that is drained, if the run is waiting for `proxroll undrain`. */
   readonly drainedNode?: string;
   /** The ids of the differences that `proxroll undrain` has offered for acceptance. */
@@ -22,6 +27,8 @@ export type ScenarioEnding = AgentExit | { readonly kind: 'stuck' | 'failed' | '
 export interface ScenarioRunOptions {
   /** Shell hooks that run before the scenario's own faults. Sweeps use them to kill the agent and cut links. */
   readonly hooks?: readonly ((context: FaultContext) => ShellHooks)[];
+  /** Called after each journal event of the agent. */
+  readonly onRunEvent?: (event: RunEvent, context: FaultContext) => void;
   readonly limitMs?: number;
   readonly seed?: number;
   /** The start time of the simulation, in milliseconds since the epoch. */
@@ -34,11 +41,19 @@ export interface ScenarioRunOptions {
   readonly settleMs?: number;
 }
 
+/** `start-over` cancels the run and starts a new one. */
+export type OperatorDecision = 'resume' | 'start-over';
+
 export interface ResumePolicy {
   readonly afterMs: number;
   readonly times: number;
   /** Restarts before this time do not count towards `times`. */
   readonly gracePeriodMs?: number;
-  /** Repairs the cause of the failure before the restart. */
-  readonly repair?: (context: FaultContext, ending: ScenarioEnding) => void;
+  /** Repairs the cause of the failure, and decides how to continue. Without it, the run is resumed. */
+  readonly repair?: (context: FaultContext, ending: ScenarioEnding) => OperatorDecision;
+  /**
+   * Returns the time until the next maintenance window, if that is all that this ending waits for. The timer then resumes a paused run
+   * without the operator.
+   */
+  readonly getWindowWaitMs?: (context: FaultContext, ending: ScenarioEnding) => number | undefined;
 }

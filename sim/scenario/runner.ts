@@ -71,6 +71,9 @@ export interface ScenarioResult {
   /** The entries of `problems` that describe a trigger that never fired. */
   readonly unfiredTriggers: readonly string[];
   readonly world: World;
+  readonly history: RunHistory;
+  /** The number of journal entries when the operator cancelled the last run. It is `undefined` if they did not. */
+  readonly cancelledAt: number | undefined;
   readonly calls: number;
   /** The number of writes to the state folder. */
   readonly writes: number;
@@ -82,6 +85,9 @@ const dayMs = 86_400_000;
 const controlRequestByAction = { pauses: 'pause', 'pauses-after-node': 'pause-between', stops: 'stop' } as const;
 /** The path of the cluster lock, relative to `/etc/pve`. */
 const lockPath = 'priv/lock/proxroll';
+/** These two paths are relative to the state folder. */
+const resumeMarkerPath = 'unfinished';
+const controlRequestPath = 'control';
 
 export async function runScenario(scenario: Scenario, main: AgentMain, overrides: ScenarioRunOptions = {}): Promise<ScenarioResult> {
   const swarmPhases =
@@ -100,7 +106,13 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const processes: AgentProcessStart[] = [];
   const handovers: NodeHandover[] = [];
   const requests: OperatorRequest[] = [];
-  const recordRequest = (kind: OperatorRequest['kind']): void => void requests.push({ kind, atMs: clock.now() });
+  /** The operator's request to cancel the current run, from the moment that it is stored. */
+  let cancellation: { readonly journalLength: number } | undefined;
+  const recordRequest = (kind: OperatorRequest['kind']): void => {
+    requests.push({ kind, atMs: clock.now() });
+    if (kind === 'cancel') cancellation ??= { journalLength: journal.length };
+    if (kind === 'resume') cancellation = undefined;
+  };
   const approvals: StoredApprovalRecord[] = [];
   const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
   const calls = new CallFaultInjector();
@@ -120,6 +132,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   let lateFailure: 'none' | 'pending' | 'repaired' = 'none';
   /** True if the last process exited for a reboot of its own node that has not happened yet. */
   let away = false;
+  let isStartingOver = false;
   const printAgentLine = (line: string): void => print('agent', line);
 
   const logRequestError = (error: unknown): void => printAgentLine(`not told: ${String(error)}`);
@@ -190,6 +203,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       // The agent does not restart after its run has finished, because the boot unit finds no `unfinished` file
       // (systemd/proxroll-resume.service).
       if (journal.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
+      const settled = options.resumePolicy === undefined ? undefined : findEndingOfCancelledRun();
+      if (settled !== undefined) return settled;
       stop = new AbortController();
       away = false;
       processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, config });
@@ -214,15 +229,31 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       return away ? await new Promise<never>(() => undefined) : ending;
     },
     isOver: (ending) => {
+      const policy = options.resumePolicy;
+      if (policy !== undefined && ending.kind === 'abandoned' && isStartingOver) {
+        [isStartingOver, cancellation, hasGivenUp] = [false, undefined, false];
+        earlierEndings.push(ending);
+        startAgain(policy, ending);
+        return false;
+      }
       if (ending.kind === 'finished' || ending.kind === 'abandoned') return true;
+      // A start that was cancelled before it became a run is not repeated.
+      if (policy !== undefined && cancellation !== undefined && ending.kind === 'blocked') return true;
+      const windowWaitMs = cancellation === undefined ? policy?.getWindowWaitMs?.(context, ending) : undefined;
+      if (windowWaitMs !== undefined && ending.kind === 'paused') {
+        if (ending.needsOperator === true) return true;
+        earlierEndings.push(ending);
+        startTimerAfter(windowWaitMs);
+        return false;
+      }
       // The operator also repairs one failure that happens after all attempts are used up, in a process that the scenario
       // itself started. Until that repair, any further process of the scenario may fail for the same reason.
       const isLateFailure = ending.kind === 'failed' && (lateFailure === 'pending' || (lateFailure === 'none' && hasGivenUp));
-      if (options.resumePolicy !== undefined && (resumeAttempts < options.resumePolicy.times || isLateFailure)) {
+      if (policy !== undefined && (resumeAttempts < policy.times || isLateFailure)) {
         if (isLateFailure) lateFailure = 'pending';
         hasGivenUp = false;
         earlierEndings.push(ending);
-        startAgain(options.resumePolicy, ending);
+        startAgain(policy, ending, windowWaitMs);
         return false;
       }
       hasGivenUp = true;
@@ -231,19 +262,41 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       return false;
     },
   });
-  /** The operator leaves a running agent alone and waits for a node that is down. A later failure schedules its own restart. */
-  const startAgain = (policy: ResumePolicy, ending: ScenarioEnding): void => {
+  /**
+   * Faults restart the simulated service whether or not a run is waiting for it. That must neither start a new run after a cancellation,
+   * nor resume a run whose cancellation has failed and must be repeated.
+   */
+  const findEndingOfCancelledRun = (): ScenarioEnding | undefined => {
+    if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath)) return undefined;
+    if (!hasUnfinishedRun()) return { kind: journal.length > cancellation.journalLength ? 'abandoned' : 'blocked' };
+    const last = earlierEndings.at(-1);
+    return last?.kind === 'paused' && !agent.disk.files.has(controlRequestPath) ? last : undefined;
+  };
+  const hasUnfinishedRun = (): boolean =>
+    [...agent.disk.files].some(
+      ([path, text]) => path.endsWith('/journal.jsonl') && text.includes('\n') && !/"type":"run\.(finished|abandoned)".*\n/.test(text),
+    );
+  const startTimerAfter = (ms: number): void => {
     const ended = earlierEndings.length;
-    world.timers.after(policy.afterMs, () => {
+    world.timers.after(ms, () => {
+      if (earlierEndings.length === ended && !agent.alive) injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
+    });
+  };
+  /** The operator leaves a running agent alone and waits for a node that is down. A later failure schedules its own restart. */
+  const startAgain = (policy: ResumePolicy, ending: ScenarioEnding, afterMs = policy.afterMs): void => {
+    const ended = earlierEndings.length;
+    world.timers.after(afterMs, () => {
       if (hasGivenUp || earlierEndings.length !== ended) return;
       const { drainedNode, differences } = ending.kind === 'paused' ? ending : {};
       // The operator undrains a node only after the work that the scenario does on it.
-      if (!agent.alive && (drainedNode === undefined || delayed.size === 0)) {
+      if (!agent.alive && (drainedNode === undefined || delayed.size === 0 || cancellation !== undefined)) {
         // Only the operator's own attempts count, because a fault may also restart the service.
         if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
-        policy.repair?.(context, ending);
+        if (policy.repair?.(context, ending) === 'start-over' && cancellation === undefined) isStartingOver = true;
         if (lateFailure === 'pending') lateFailure = 'repaired';
-        if (drainedNode === undefined) agent.start();
+        if ((isStartingOver || cancellation !== undefined) && hasUnfinishedRun())
+          injectFault(context, operatorFaults.acts({ kind: 'abandons' }));
+        else if (drainedNode === undefined) agent.start();
         else injectFault(context, operatorFaults.acts({ kind: 'undrains', node: drainedNode, ids: differences }));
       }
       startAgain(policy, ending);
@@ -283,7 +336,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     });
     other.start();
   };
-  const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person };
+  const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person, hasUnfinishedRun };
   hooks.push(...(options.hooks ?? []).map((hook) => hook(context)), calls);
   /** These actions have been triggered, but their delay has not passed yet. */
   const delayed = new Set<ScenarioAction>();
@@ -309,6 +362,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       handovers.push(captureHandover(world, scenario.drain, journal.length));
     recordEvent(scenario.ownNode, event);
     fire(triggers.onRunEvent(event));
+    options.onRunEvent?.(event, context);
   };
   world.log.listen((fact) => {
     if (fact.isPrinted) print(fact.subject, fact.text);
@@ -371,6 +425,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     brokenInvariants,
     unfiredTriggers,
     world,
+    history,
+    cancelledAt: cancellation?.journalLength,
     calls: agent.calls,
     writes: agent.disk.writes,
     tookMs: clock.elapsed(),

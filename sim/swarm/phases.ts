@@ -7,8 +7,10 @@ import { agentFaults } from '../faults/agent.ts';
 import { injectFault, type FaultContext } from '../faults/fault.ts';
 import { createSimOperator } from '../scenario/operator.ts';
 import { SeededRandom, type RandomStream } from '../runtime/random.ts';
-import type { ScenarioRunOptions } from '../scenario/runner-types.ts';
+import type { ResumePolicy, ScenarioRunOptions } from '../scenario/runner-types.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
+import { createWindowWait } from '../scenario/window-wait.ts';
+import { createEventFaultListener } from './event-faults.ts';
 import { healAllFaults, startFaultSwarm } from './swarm.ts';
 import type { FaultSwarm } from './swarm.ts';
 
@@ -29,20 +31,38 @@ export function buildSwarmPhases(
   swarm: FaultSwarm,
   seed: number,
   config: Readonly<Record<string, unknown>>,
-): Required<Pick<ScenarioRunOptions, 'hooks' | 'resumePolicy' | 'settleMs' | 'limitMs'>> {
+): Required<Pick<ScenarioRunOptions, 'hooks' | 'onRunEvent' | 'resumePolicy' | 'settleMs' | 'limitMs'>> {
   const random = new SeededRandom(seed);
+  const windowWait = createWindowWait(config);
+  let hasHealed = false;
+  let isWaitingForWindow = false;
+  const getWindowWaitMs: NonNullable<ResumePolicy['getWindowWaitMs']> = (context, ending) => {
+    const waitMs = swarm.timer === true ? windowWait(context, ending) : undefined;
+    isWaitingForWindow = waitMs !== undefined;
+    return waitMs;
+  };
   const startFaults = (context: FaultContext): ShellHooks => {
     const absenceLeftMs = scheduleAbsence(context, swarm, random.stream('absence'));
     context.world.timers.after(chaosPhaseMs, () => {
+      hasHealed = true;
       healAllFaults(context);
-      context.agent.startAfter(Math.max(settleMs, absenceLeftMs()));
+      context.world.timers.after(Math.max(settleMs, absenceLeftMs()), () => {
+        if (!isWaitingForWindow) context.agent.start();
+      });
     });
     return startFaultSwarm(context, swarm, random.stream('faults'), random.stream('call-faults'), chaosPhaseMs);
   };
   return {
-    limitMs: dayMs + (swarm.absenceMs ?? 0),
+    limitMs: (swarm.timer === true ? 2 : 1) * dayMs + (swarm.absenceMs ?? 0),
     hooks: [startFaults],
-    resumePolicy: { afterMs: checkIntervalMs, times: maxChecks, gracePeriodMs: chaosPhaseMs, repair: createSimOperator(config) },
+    onRunEvent: createEventFaultListener(swarm.after ?? {}, random.stream('event-faults'), () => hasHealed),
+    resumePolicy: {
+      afterMs: checkIntervalMs,
+      times: maxChecks,
+      gracePeriodMs: chaosPhaseMs,
+      repair: createSimOperator(config, swarm.startsOver),
+      getWindowWaitMs,
+    },
     settleMs,
   };
 }
