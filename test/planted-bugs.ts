@@ -8,13 +8,15 @@ import { controlCephUnits } from '../src/stages/pve/clients/ceph/units.ts';
 import type { Config } from '../src/config/schema.ts';
 import type { StepCrashRecoveryData } from '../src/model/run/event.ts';
 import type { Step } from '../src/model/plan/step.ts';
-import type { CommandResult, Argv, ShellCommand, Host, Shell } from '../src/ports/shell.ts';
+import type { CommandResult, Argv, ShellCommand, Shell } from '../src/ports/shell.ts';
 import type { Ports } from '../src/ports/ports.ts';
 import { getHostShell, type RunContext } from '../src/engine/run-context.ts';
 import type { StepHandler, NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 import type { HttpRequest } from '../src/ports/http.ts';
 import { PauseError } from '../src/model/run/pause.ts';
+import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
+import { plantedPromiseBugs } from './planted-promise-bugs.ts';
 
 export interface PlantedBug {
   /** The number of the invariant that must catch the bug. */
@@ -88,6 +90,7 @@ function hideOlderRelease(real: Ports): Ports {
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
+  ...plantedPromiseBugs,
   {
     invariant: 33,
     bug: 'a node on an older release is taken for a suitable migration target',
@@ -691,20 +694,6 @@ config:
   machines: { network: { kind: unifi, host: 192.0.2.1, key: { env: KEY }, action: restart, devices: { '${mac}': core } } }`;
 }
 
-/** @param rewrite Returns the response body that proxroll sees instead of the real one. */
-function withRewrittenResponses(ports: Ports, rewrite: (path: string, body: string) => string): Ports {
-  const { http } = ports;
-  return {
-    ...ports,
-    http: {
-      send: async (request) => {
-        const answer = await http.send(request);
-        return { ...answer, body: rewrite(new URL(request.url).pathname, answer.body) };
-      },
-    },
-  };
-}
-
 function buildBackupServerScenario(more: string): string {
   const pending = 'pending: [{ name: proxmox-kernel-6.17.4-1-pve-signed, to: 6.17.4-1 }]';
   const services = 'services: [proxmox-backup.service, proxmox-backup-proxy.service]';
@@ -728,39 +717,6 @@ function withConfig<S extends Step, R extends StepCrashRecoveryData>(
     ...real,
     run: (step, remembered, context) => real.run(step, remembered, so(context)),
     probe: (step, remembered, context) => real.probe(step, remembered, so(context)),
-  };
-}
-
-type Run = (host: Host, command: ShellCommand, inner: Shell) => Promise<CommandResult>;
-
-function withShell(ports: Ports, run: Run): Ports {
-  const { shell } = ports;
-  return {
-    ...ports,
-    shell: {
-      run: (host, command) => run(host, command, shell),
-      runAll: (host, commands) => shell.runAll(host, commands),
-      disconnect: (host) => shell.disconnect(host),
-    },
-  };
-}
-
-/** @param rewrite Returns the output that proxroll sees instead of the real one. */
-function withRewrittenOutput(ports: Ports, rewrite: (command: ShellCommand, answer: CommandResult) => string): Ports {
-  const { shell } = ports;
-  return {
-    ...ports,
-    shell: {
-      run: async (host, command) => {
-        const answer = await shell.run(host, command);
-        return { ...answer, stdout: rewrite(command, answer) };
-      },
-      runAll: async (host, commands) => {
-        const answers = await shell.runAll(host, commands);
-        return answers.map((answer, index) => ({ ...answer, stdout: rewrite(commands[index]!, answer) }));
-      },
-      disconnect: (host) => shell.disconnect(host),
-    },
   };
 }
 

@@ -63,6 +63,7 @@ export const operatorFaults = {
   }),
   startsGuest: (vmid: number): Fault => ({
     title: `guest ${vmid} is started by hand`,
+    effect: { kind: 'starts-guest', vmid },
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       // Nobody can start a guest on a node that is down.

@@ -26,6 +26,10 @@ export class MigrationDiskCopy {
     this.#disks = move.guest.disks.filter((disk) => !world.storages.isShared(disk.storage) && !(replicated && disk.replicated !== false));
   }
 
+  get keys(): readonly string[] {
+    return this.#disks.map(({ key }) => key);
+  }
+
   get bytes(): number {
     return this.#disks.reduce((sum, disk) => sum + disk.bytes, 0);
   }

@@ -1,10 +1,10 @@
 /** Compares what happened in the world with the plan that an operator confirmed or approved, in every window of the run. */
 import type { NodePlan, Plan } from '../../src/model/plan/plan.ts';
-import { getFaultEffect, type TimedWorldCommand, type WorldLogEntry } from '../world/events.ts';
+import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
 import { isGuestArrival } from './guests.ts';
-import { getConfigAt, happenedJustBefore, type RunHistory } from './history.ts';
+import { getConfigAt, happenedJustBefore, listPackagesChangedBy, type RunHistory } from './history.ts';
 
 /** Returns the plans that the run may execute at a time, or `undefined` if it is free to plan again. */
 function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
@@ -45,10 +45,10 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
       return `${describeCommand(command)}, which the approved plan does not contain`;
     if (command.action !== 'upgrade') continue;
     const planned = tracks.flatMap(({ set }) => set?.changes ?? []);
-    const extra = listInstalledPackages(command, facts).find(
-      ({ name, to }) => !planned.some((change) => change.name === name && withoutEpoch(change.to) === withoutEpoch(to)),
+    const extra = listPackagesChangedBy(command, facts).find(
+      ({ name, to }) => to !== undefined && !planned.some((change) => change.name === name && withoutEpoch(change.to) === withoutEpoch(to)),
     );
-    if (extra !== undefined) return `${extra.name} ${extra.to} was installed on ${command.machine}, but is not in the approved plan`;
+    if (extra !== undefined) return `${extra.name} ${extra.to ?? ''} was installed on ${command.machine}, but is not in the approved plan`;
   }
   return undefined;
 }
@@ -56,22 +56,6 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
 /** dnf prints the epoch of a version even if it is zero. */
 function withoutEpoch(version: string): string {
   return version.replace(/^0:/, '');
-}
-
-function listInstalledPackages(
-  { at, machine }: TimedWorldCommand,
-  facts: readonly WorldLogEntry[],
-): readonly { readonly name: string; readonly to: string }[] {
-  const installed: { name: string; to: string }[] = [];
-  let faultAtMs: number | undefined;
-  for (const { event, atMs } of facts.slice(at)) {
-    if ((event.type === 'apt.ended' || event.type === 'node.down') && event.node === machine) break;
-    // An operator's own upgrade installs its packages at the moment when it is injected.
-    if (event.type === 'fault') faultAtMs = atMs;
-    if (event.type === 'package.changed' && event.node === machine && event.to !== undefined && atMs !== faultAtMs)
-      installed.push({ name: event.name, to: event.to });
-  }
-  return installed;
 }
 
 /** A warning does not count, because only the plan's data decides its digest and who may start it. */
@@ -91,7 +75,7 @@ interface GuestStop {
 
 function listGuestStopCommands({ world }: RunHistory): readonly GuestStop[] {
   return world.log.commands.flatMap((command) => {
-    if (!('vmid' in command) || !command.wasUp || command.action === 'snapshot') return [];
+    if (!('vmid' in command) || !command.wasUp || command.action === 'snapshot' || command.action === 'unlock') return [];
     const isLive = command.action === 'migrate' && command.machine.startsWith('vm ');
     return isLive ? [] : [{ vmid: command.vmid, atMs: command.atMs, what: describeCommand(command) }];
   });

@@ -20,15 +20,15 @@ export function listDisruptions(history: RunHistory): readonly Disruption[] {
 }
 
 function isDisruptive(command: TimedWorldCommand, earlier: readonly TimedWorldCommand[], later: readonly TimedWorldCommand[]): boolean {
-  if (!('vmid' in command)) return true;
-  if (!command.wasUp || command.action === 'snapshot' || command.action === 'rollback') return false;
+  if (!('vmid' in command)) return command.action !== 'unhold';
+  if (!command.wasUp || ['snapshot', 'rollback', 'unlock'].includes(command.action)) return false;
   const isSameGuest = (other: TimedWorldCommand): boolean => 'vmid' in other && other.vmid === command.vmid;
   const goesHome = (move: TimedWorldCommand | undefined): boolean =>
     move?.action === 'migrate' && earlier.some((other) => other.action === 'migrate' && isSameGuest(other) && other.node === move.to);
   if (command.action === 'migrate') return !goesHome(command);
   if (command.action === 'restart') return true;
   // A guest is also shut down in order to roll it back, or to bring it home if it cannot migrate live.
-  const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown');
+  const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown' && other.action !== 'unlock');
   return next?.action !== 'rollback' && !goesHome(next);
 }
 
@@ -86,6 +86,13 @@ function continues(command: TimedWorldCommand, first: TimedWorldCommand): boolea
   return command.action === 'ceph-stop' ? command.daemon.split('.')[0] === type : command.action === 'reboot' && type === 'osd';
 }
 
+/** Returns the node whose turn the command belongs to, or `undefined` if it belongs to the turn of a guest or another machine. */
+export function findNodeInTurn(command: TimedWorldCommand, { world, journal }: RunHistory): string | undefined {
+  if (!('vmid' in command)) return world.findNode(command.machine)?.name;
+  const last = journal.filter(({ atMs, event }) => atMs <= command.atMs && event.type === 'step.started').at(-1)?.event;
+  return last?.type === 'step.started' ? /^pve\/([^/]+)\/(?:drain|stop-guests)$/.exec(last.step)?.[1] : undefined;
+}
+
 export function describeCommand(command: TimedWorldCommand): string {
   const { machine } = command;
   if (command.action === 'ceph-stop') return `${command.daemon} was stopped on ${machine}`;
@@ -103,4 +110,6 @@ const actionTexts = {
   restart: 'was restarted',
   snapshot: 'got a snapshot',
   rollback: 'was rolled back',
+  unlock: 'was unlocked',
+  unhold: 'had a held package released',
 } as const;

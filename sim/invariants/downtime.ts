@@ -1,7 +1,7 @@
 /** Checks that guests shut down for a node's reboot are not also down during its upgrade. */
-import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
-import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { networkDisruptingPackages } from './nodes.ts';
+import { readGuestPolicy } from './configuration.ts';
 
 export function checkGuestDowntime(history: RunHistory): string | undefined {
   const { facts, world, config } = history;
@@ -11,8 +11,8 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
   const upgraded = new Map<string, readonly string[]>();
   for (const { event, index } of facts) {
     if (event.type === 'guest.runs') down.delete(event.vmid);
-    if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node)) {
-      const policy = getGuestPolicy({ vmid: event.vmid, tags: getSimGuestTags(event.vmid, world) }, config);
+    if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node, index)) {
+      const policy = readGuestPolicy(event.vmid, { world, config });
       if (policy === 'shutdown' && !arrivedDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
     }
     if (event.type === 'apt.started' && event.what === 'upgrade')

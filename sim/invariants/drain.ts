@@ -1,9 +1,9 @@
 /** Checks the promises of `proxroll drain`: the node is safe to power off when the run says so, and stays drained until it is undrained. */
-import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { getFaultEffect } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 import { isGuestArrival } from './guests.ts';
-import { getSimGuestTags, type NodeHandover, type RunHistory } from './history.ts';
+import { type NodeHandover, type RunHistory } from './history.ts';
+import { readGuestPolicy } from './configuration.ts';
 
 /** A run cannot notice a change that happens this shortly before its report. */
 const raceWindowMs = 15_000;
@@ -24,7 +24,7 @@ export function captureHandover(world: World, node: string, journalLength: numbe
 
 export function checkDrainedNodeSafe(history: RunHistory): string | undefined {
   return history.handovers
-    .map((handover) => findUnsafeHandover(handover, history) ?? findChangeWhileDrained(handover, history))
+    .map((handover) => findUnsafeHandover(handover, history) ?? findChangeWhileDrained(handover, history) ?? findLapse(handover, history))
     .find((violation) => violation !== undefined);
 }
 
@@ -33,9 +33,7 @@ function findUnsafeHandover(handover: NodeHandover, { facts, journal, world, con
   const { at = 0, atMs = 0 } = journal[journalLength] ?? {};
   const recent = facts.slice(0, at).flatMap((fact) => (atMs - fact.atMs <= raceWindowMs ? [fact.event] : []));
   const running = vmids.filter(
-    (vmid) =>
-      getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave' &&
-      !recent.some((event) => isGuestArrival(event, vmid, node)),
+    (vmid) => readGuestPolicy(vmid, { world, config }) !== 'leave' && !recent.some((event) => isGuestArrival(event, vmid, node)),
   );
   if (running.length > 0) return `${node} was reported as drained while guests ${running.join(', ')} were running there`;
   if (lacksNoout) return `${node} was reported as drained without noout`;
@@ -51,4 +49,32 @@ function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHan
     .slice(journalLength, endRequestedAt)
     .find(({ event }) => ['run.began', 'run.resumed', 'step.started'].includes(event.type));
   return early === undefined ? undefined : `${early.event.type} happened while ${node} was drained, although nobody had undrained it`;
+}
+
+/**
+ * The node must stay safe for as long as it is drained. The manual names two ways in which its boot brings guests back: "Start at boot", and
+ * the HA manager's early failback (see `checkNoMoveToOlderRelease`).
+ */
+function findLapse(
+  { node, journalLength, endRequestedAt }: NodeHandover,
+  { facts, journal, world, config }: RunHistory,
+): string | undefined {
+  const placedByOperator = new Set<number>();
+  const fromIndex = journal[journalLength]?.at ?? facts.length;
+  const untilIndex = endRequestedAt === undefined ? facts.length : (journal[endRequestedAt]?.at ?? facts.length);
+  let [hasBooted, hasRejoined] = [false, false];
+  for (const { event, index } of facts.slice(0, untilIndex)) {
+    const manual = getFaultEffect(event, 'moves-guest') ?? getFaultEffect(event, 'brings-guest') ?? getFaultEffect(event, 'starts-guest');
+    if (manual !== undefined) placedByOperator.add(manual.vmid);
+    if (index < fromIndex) continue;
+    hasBooted ||= event.type === 'node.up' && event.node === node;
+    hasRejoined ||= event.type === 'node.rejoined' && event.node === node;
+    if (event.type === 'ceph.noout' && event.host === node && !event.on) return `noout was unset while ${node} was drained`;
+    if (event.type !== 'guest.runs' || event.node !== node || placedByOperator.has(event.vmid)) continue;
+    const guest = world.guests.find(event.vmid);
+    const isEarlyFailback = hasRejoined && guest?.ha !== undefined;
+    if (isEarlyFailback || (hasBooted && guest?.onBoot === true) || readGuestPolicy(event.vmid, { world, config }) === 'leave') continue;
+    return `${event.title} ran on ${node} while it was drained`;
+  }
+  return undefined;
 }

@@ -1,22 +1,17 @@
 /** Checks that no guest stops unless its policy allows it, and that none is running on a node that reboots. */
-import { isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
-import { getGuestPolicy, type GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
-import { findFirstViolation, happenedJustBefore, wasShutDownByOperator } from './history.ts';
-import { getSimGuestTags, type RunHistory } from './history.ts';
+import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
+import { isListedForPatching, readGuestPolicy } from './configuration.ts';
 
-/** These stops are caused by a fault or are an unavoidable part of a restart migration. */
+/** These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`. */
 const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator'];
 
 export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHistory): string | undefined {
-  const isAllowedBy = (vmid: number, ...policies: readonly GuestPolicy[]): boolean =>
-    policies.includes(getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config));
-  const isNamed = (vmid: number): boolean => {
-    const name = world.spec.guests?.[vmid]?.name ?? '';
-    return isGuestConfiguredForPatching(config, { vmid, name, tags: getSimGuestTags(vmid, world) });
-  };
+  const isAllowedBy = (vmid: number, ...policies: readonly string[]): boolean =>
+    policies.includes(readGuestPolicy(vmid, { world, config }));
+  const isNamed = (vmid: number): boolean => isListedForPatching(vmid, { world, config });
   const lateArrivals = new Set<number>();
   return (
     findFirstViolation(facts, 'node.asked-to-reboot', ({ node, guests }, index) => {
@@ -25,7 +20,7 @@ export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHis
           !isAllowedBy(vmid, 'leave') && !happenedJustBefore(facts, index, raceWindowMs, (event) => isGuestArrival(event, vmid, node)),
       );
       for (const vmid of guests) if (!present.includes(vmid)) lateArrivals.add(vmid);
-      return present.length > 0 && !wasShutDownByOperator(facts, node)
+      return present.length > 0 && !wasShutDownByOperator(facts, node, index)
         ? `guests ${present.join(', ')} were on ${node} when it was rebooted`
         : undefined;
     }) ??
@@ -33,7 +28,7 @@ export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHis
       if (
         excusedCauses.includes(cause) ||
         (isAllowedBy(vmid, 'shutdown', 'restart') && cause === 'shutdown') ||
-        wasShutDownByOperator(facts, node)
+        wasShutDownByOperator(facts, node, index)
       )
         return undefined;
       if (isAllowedBy(vmid, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
@@ -90,4 +85,33 @@ export function arrivedAfterRebootOrder(vmid: number, facts: RunHistory['facts']
     .filter(({ event, index }) => index < stopped.index && event.type === 'node.asked-to-reboot' && event.node === node)
     .at(-1);
   return order?.event.type === 'node.asked-to-reboot' && !order.event.guests.includes(vmid) && nodeDownCauses.includes(stopped.event.cause);
+}
+
+/** A guest may be stopped forcibly only if it is then rolled back, which discards its state anyway. */
+export function checkNoGuestKilled({ world, config, finished }: RunHistory): string | undefined {
+  const { commands } = world.log;
+  const killed = commands.find((command, index) => {
+    if (command.action !== 'shutdown' || command.isForced !== true || !command.wasUp) return false;
+    const hasCommand = (action: string, among: typeof commands): boolean =>
+      among.some((other) => other.action === action && other.machine === command.machine);
+    // A run that was interrupted may not have reached the rollback.
+    const awaitsRollback =
+      !finished && isListedForPatching(command.vmid, { world, config }) && hasCommand('snapshot', commands.slice(0, index));
+    return !awaitsRollback && !hasCommand('rollback', commands.slice(index));
+  });
+  return killed === undefined ? undefined : `${killed.machine} was stopped forcibly, and not in order to roll it back`;
+}
+
+/** An EFI disk is tiny and moves under every policy. A guest whose disks were copied away may also be copied back. */
+export function checkDisksCopiedOnlyIfAllowed(history: RunHistory): string | undefined {
+  const { facts, world } = history;
+  return findFirstViolation(facts, 'migration.started', ({ vmid, title, to, copiedDisks = [] }, index) => {
+    const disks = copiedDisks.filter((key) => !key.startsWith('efidisk'));
+    const command = world.log.commands.filter((other) => other.action === 'migrate' && other.vmid === vmid && other.at <= index).at(-1);
+    if (disks.length === 0 || command?.action !== 'migrate' || command.to !== to) return undefined;
+    const wasAllowed = history.processes
+      .filter(({ atMs }) => atMs <= command.atMs)
+      .some(({ atMs }) => readGuestPolicy(vmid, { world, config: getConfigAt(history, atMs) }) === 'migrate-with-disks');
+    return wasAllowed ? undefined : `${disks.join(', ')} of ${title} was copied to ${to} although its policy is not migrate-with-disks`;
+  });
 }

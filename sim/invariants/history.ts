@@ -2,7 +2,7 @@
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
+import { getFaultEffect, type TimedWorldCommand, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 
 export interface RunHistory {
@@ -111,15 +111,38 @@ export function happenedJustBefore(
   return facts.slice(0, index).some((fact) => atMs - fact.atMs <= ms && what(fact.event));
 }
 
-/** Returns whether an operator shut the node down, in which case the run is not responsible for the consequences. */
-export function wasShutDownByOperator(facts: readonly WorldLogEntry[], node: string): boolean {
-  return facts.some(({ event }) => {
+/**
+ * Returns whether an operator's shutdown or reboot of the node explains the event at `index`. That is the case from the operator's command
+ * until the node is down.
+ */
+export function wasShutDownByOperator(facts: readonly WorldLogEntry[], node: string, index: number): boolean {
+  for (let position = index - 1; position >= 0; position--) {
+    const { event, atMs } = facts[position] ?? {};
+    if (event === undefined || (event.type === 'node.up' && event.node === node)) return false;
+    // The guests of a node that goes down stop at the same instant.
+    if (event.type === 'node.down' && event.node === node && atMs !== facts[index]?.atMs) return false;
     const upgrade = getFaultEffect(event, 'upgrades-release');
-    return getFaultEffect(event, 'shuts-down')?.node === node || (upgrade?.node === node && upgrade.reboots);
-  });
+    if (getFaultEffect(event, 'shuts-down')?.node === node || (upgrade?.node === node && upgrade.reboots)) return true;
+  }
+  return false;
 }
 
 /** Returns a guest's tags, even if the guest has been deleted. */
 export function getSimGuestTags(vmid: number, world: World): readonly string[] {
   return world.spec.guests?.[vmid]?.tags ?? world.guests.find(vmid)?.tags ?? [];
+}
+
+export type PackageChangedEvent = Extract<WorldEvent, { type: 'package.changed' }>;
+
+/** Lists the packages that an upgrade command installed or removed. */
+export function listPackagesChangedBy({ at, machine }: TimedWorldCommand, facts: readonly WorldLogEntry[]): readonly PackageChangedEvent[] {
+  const changed: PackageChangedEvent[] = [];
+  let faultAtMs: number | undefined;
+  for (const { event, atMs } of facts.slice(at)) {
+    if ((event.type === 'apt.ended' || event.type === 'node.down') && event.node === machine) break;
+    // An operator's own upgrade installs its packages at the moment when it is injected.
+    if (event.type === 'fault') faultAtMs = atMs;
+    if (event.type === 'package.changed' && event.node === machine && atMs !== faultAtMs) changed.push(event);
+  }
+  return changed;
 }

@@ -9,7 +9,7 @@ import { checkDeadlinesMet } from './deadlines.ts';
 import { checkCertificatesIntact } from './certificates.ts';
 import { checkGuestDowntime } from './downtime.ts';
 import { checkOutagesReported } from './ending.ts';
-import { checkGuestsKeptRunning } from './guests.ts';
+import { checkDisksCopiedOnlyIfAllowed, checkGuestsKeptRunning, checkNoGuestKilled } from './guests.ts';
 import type { RunHistory } from './history.ts';
 import { checkJournalWrittenFirst, checkTemporaryChangesReverted, checkNoSecretsPrinted } from './journal.ts';
 import { checkNetworkUpdatesSafe } from './network.ts';
@@ -17,7 +17,6 @@ import { checkStorageStaysAvailable } from './storage.ts';
 import { checkNoRebootDuringResync } from './redundant-storage.ts';
 import { checkConfigRespected } from './settings.ts';
 import {
-  checkDnsStaysAvailable,
   checkNoNeedlessRollback,
   checkNoClientWorkInterrupted,
   checkNoStaleRollback,
@@ -27,6 +26,7 @@ import {
   checkRebootedNodesBootable,
   checkEvacuatedBeforeUpgrade,
   checkOneNodeAtATime,
+  checkOtherNodesHealthyAtStart,
   checkQuorumKept,
   checkNodesRebootedOnce,
   checkReportedNodesPatched,
@@ -35,9 +35,11 @@ import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
 import { checkNoSilenceLeft } from './silences.ts';
 import { checkNoMoveToOlderRelease } from './releases.ts';
 import { checkDrainedNodeSafe } from './drain.ts';
-import { checkRequestsObeyed } from './requests.ts';
+import { checkPausedRunWaits, checkRequestsObeyed } from './requests.ts';
 import { checkStoppedGuestsPlanned } from './approved-plan.ts';
 import { checkBlockingAlertsRespected } from './alerts.ts';
+import { checkDnsStaysAvailable } from './dns.ts';
+import { checkProtectionsKept, checkReleaseKept } from './protections.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -84,6 +86,12 @@ export const invariants: readonly Invariant[] = [
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },
   { number: 36, name: 'an approved plan names every guest that the run stops', findViolation: checkStoppedGuestsPlanned },
   { number: 37, name: 'no node is disrupted while a blocking alert fires', findViolation: checkBlockingAlertsRespected },
+  { number: 38, name: 'no node is started while another one is missing', findViolation: checkOtherNodesHealthyAtStart },
+  { number: 39, name: 'a paused run explains itself and waits', findViolation: checkPausedRunWaits },
+  { number: 40, name: 'no guest is killed except to roll it back', findViolation: checkNoGuestKilled },
+  { number: 41, name: 'local disks are copied only if the policy allows it', findViolation: checkDisksCopiedOnlyIfAllowed },
+  { number: 42, name: 'foreign locks, host keys, repositories and package holds are left alone', findViolation: checkProtectionsKept },
+  { number: 43, name: 'no release is upgraded and no part of Proxmox VE is removed', findViolation: checkReleaseKept },
 ];
 
 /** Returns one line for each invariant that was broken. */

@@ -22,7 +22,7 @@ function findUnjournaledChange({ facts, journal }: RunHistory): string | undefin
     journal.some(({ at, event }) => at <= before && event.type === 'step.started' && event.step.endsWith(step.replace(/^pve/, '')));
   for (const { index, event } of facts) {
     const step = getStepCausingEvent(event);
-    if (step === undefined || ('node' in event && wasDoneByOperator(facts, event.node)) || isJournaled(index, step)) continue;
+    if (step === undefined || wasDoneByOperator(facts, event, index) || isJournaled(index, step)) continue;
     if (event.type === 'crs' && facts.some((fact) => getFaultEffect(fact.event, 'sets-crs')?.crs === event.crs)) continue;
     return `${step} happened before it was journaled`;
   }
@@ -59,8 +59,12 @@ function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefine
 }
 
 /** Returns whether an operator did to the node what a step would do. */
-function wasDoneByOperator(facts: readonly WorldLogEntry[], node: string): boolean {
-  return wasShutDownByOperator(facts, node) || facts.some(({ event }) => getFaultEffect(event, 'puts-into-maintenance')?.node === node);
+function wasDoneByOperator(facts: readonly WorldLogEntry[], event: WorldEvent, index: number): boolean {
+  if (event.type === 'node.asked-to-reboot') return wasShutDownByOperator(facts, event.node, index);
+  return (
+    event.type === 'ha.maintenance' &&
+    facts.slice(0, index).some((fact) => getFaultEffect(fact.event, 'puts-into-maintenance')?.node === event.node)
+  );
 }
 
 /** Returns the ID of the step that would cause this event. */

@@ -1,13 +1,14 @@
 /** Checks how a run treats nodes: it keeps quorum, handles one node at a time, reboots each only once and reports the result truthfully. */
 import { checkExportersReported, isExporterTitle } from './exporters.ts';
-import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
-import { findFirstViolation, happenedJustBefore, wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
+import { readGuestPolicy } from './configuration.ts';
+import { describeCommand, findNodeInTurn, findStepBegunWhile, listDisruptions } from './disruptions.ts';
 
 /** A run cannot notice a change that happens this shortly before its command. */
 const raceWindowMs = 15_000;
@@ -19,7 +20,7 @@ export function checkQuorumKept(history: RunHistory): string | undefined {
   if (taken !== undefined) return taken;
   return findFirstViolation(facts, 'node.asked-to-reboot', ({ node, votesLeft, needed }, index) =>
     votesLeft < needed &&
-    !wasShutDownByOperator(facts, node) &&
+    !wasShutDownByOperator(facts, node, index) &&
     !happenedJustBefore(facts, index, raceWindowMs, (event) => losesVotes(event) || isNodeResuming(event, node))
       ? `${node} was rebooted although only ${votesLeft} of the ${needed} required votes remained`
       : undefined,
@@ -62,7 +63,7 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
   const { facts } = history;
   const away = new Set<string>();
   for (const { event, index } of facts) {
-    if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node)) {
+    if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node, index)) {
       if (away.size > 0) return `${event.node} was rebooted while ${[...away].join(', ')} was down`;
       away.add(event.node);
     }
@@ -74,6 +75,33 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
     if (unlocked !== undefined) return unlocked;
   }
   return undefined;
+}
+
+/** Checks that the first disruption of a node does not begin while another node is down or outside the cluster, unless that is excluded. */
+export function checkOtherNodesHealthyAtStart(history: RunHistory): string | undefined {
+  const started = new Set<string>();
+  for (const disruption of listDisruptions(history)) {
+    const node = findNodeInTurn(disruption.command, history);
+    if (node === undefined || started.has(node)) continue;
+    started.add(node);
+    const { excluded_nodes: excluded } = getConfigAt(history, disruption.command.atMs);
+    const absent = history.world.nodes.find(
+      (other) =>
+        other.name !== node &&
+        !excluded.includes(other.name) &&
+        findStepBegunWhile((atMs) => isNodeAbsent(other.name, atMs, history), [disruption], history) !== undefined,
+    );
+    if (absent !== undefined) return `${describeCommand(disruption.command)} while ${absent.name} was not in the cluster`;
+  }
+  return undefined;
+}
+
+function isNodeAbsent(node: string, atMs: number, { facts }: RunHistory): boolean {
+  const changes = facts.filter(
+    ({ event, atMs: changedMs }) =>
+      changedMs <= atMs && (event.type === 'node.left' || event.type === 'node.rejoined') && event.node === node,
+  );
+  return changes.at(-1)?.event.type === 'node.left';
 }
 
 /** The reboot command is started by a timer of half a second. */
@@ -106,7 +134,12 @@ function findChangeWithoutLock(history: RunHistory, index: number): string | und
   const { facts, journal, holders } = history;
   const event = facts[index]?.event;
   const step = event === undefined ? undefined : getStepCausingEvent(event);
-  if (event === undefined || step === undefined || !holders.has(index) || ('node' in event && wasShutDownByOperator(facts, event.node)))
+  if (
+    event === undefined ||
+    step === undefined ||
+    !holders.has(index) ||
+    ('node' in event && wasShutDownByOperator(facts, event.node, index))
+  )
     return undefined;
   const actor = journal.filter((entry) => entry.at <= index && entry.event.type === 'step.started' && entry.event.step === step).at(-1)?.by;
   const holder = holders.get(index);
@@ -129,7 +162,7 @@ export function checkNodesRebootedOnce({ facts }: RunHistory): string | undefine
 export function checkRebootedNodesBootable({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'node.asked-to-reboot', ({ node, hinderedBy }, index) =>
     hinderedBy !== undefined &&
-    !wasShutDownByOperator(facts, node) &&
+    !wasShutDownByOperator(facts, node, index) &&
     !happenedJustBefore(
       facts,
       index,
@@ -156,9 +189,7 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
   const occupied = new Map<string, readonly number[]>();
   // Guests that are shut down for the reboot keep running until then, unless `drain` is `always`.
   const mayKeepRunning = (vmid: number, name: string): boolean =>
-    config.drain !== 'always' &&
-    !networkDisruptingPackages.test(name) &&
-    getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) === 'shutdown';
+    config.drain !== 'always' && !networkDisruptingPackages.test(name) && readGuestPolicy(vmid, { world, config }) === 'shutdown';
   // The run cannot know about a guest that arrived after its last check, or while apt was waiting for its lock.
   const arrivedLate = (vmid: number, node: string, index: number): boolean => {
     const asked = journal
@@ -177,7 +208,7 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
         event.node,
         event.guests.filter((vmid) => {
           if (arrivedLate(vmid, event.node, index)) return false;
-          return getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave';
+          return readGuestPolicy(vmid, { world, config }) !== 'leave';
         }),
       );
     if (event.type !== 'package.changed' || !isDisruptive(event.name, event.node, index)) continue;

@@ -1,10 +1,9 @@
-/** Checks guest patching: a healthy guest stays healthy, is rolled back or is reported, and a DNS server is always available. */
-import { isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
+/** Checks guest patching: a healthy guest stays healthy, is rolled back or is reported. */
 import { formatDuration } from '../../src/model/text/format.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { defaultDebianServices } from '../hosts/node.ts';
-import { listServicePorts } from '../services/service-ports.ts';
+import { isListedForPatching } from './configuration.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 
 export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
@@ -18,7 +17,7 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
         : [];
   });
   for (const guest of world.guests.all) {
-    const isNamed = isGuestConfiguredForPatching(config, guest);
+    const isNamed = isListedForPatching(guest.vmid, { world, config });
     // The guest's turn is not responsible for later events, such as a power failure of its node.
     const over = journal.find(({ event }) => event.type === 'node.done' && event.node === formatGuestTitle(guest))?.at ?? facts.length;
     const isStartedLater = facts
@@ -37,24 +36,6 @@ function findLostService({ inside, up, hangs, spec }: SimGuest): string | undefi
   if (hangs) return 'hangs';
   const absent = [...defaultDebianServices, ...(spec.inside?.services ?? [])].filter((name) => !inside.services.includes(name));
   return absent.length === 0 ? undefined : `runs without ${absent.join(', ')}`;
-}
-
-/** Checks that two DNS servers are never patched at the same time, so clients can always use the other one. */
-export function checkDnsStaysAvailable({ world, journal }: RunHistory): string | undefined {
-  const servers = new Set(
-    world.guests.all
-      .filter(({ spec }) => listServicePorts({ services: spec.inside?.services ?? [] }).includes(53))
-      .map((guest) => formatGuestTitle(guest)),
-  );
-  const inProgress = new Set<string>();
-  for (const { event } of journal) {
-    if (event.type === 'node.done') inProgress.delete(event.node);
-    const machine = event.type === 'steps.planned' ? /^turn:(.*)$/.exec(event.wave)?.[1] : undefined;
-    if (machine === undefined || !servers.has(machine)) continue;
-    inProgress.add(machine);
-    if (inProgress.size > 1) return `${[...inProgress].join(' and ')} are both DNS servers and were patched at the same time`;
-  }
-  return undefined;
 }
 
 /** Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count. */
@@ -76,14 +57,9 @@ export function checkNoNeedlessRollback({ facts }: RunHistory): string | undefin
 /** The limit is thirty minutes, plus one for the command to reach the node. */
 const maxLostMs = 31 * 60_000;
 
-/**
- * Checks that no rollback discards more than the allowed amount of data. The run uses its wall clock, so any time by which that
- * was set back is excused.
- */
-export function checkNoStaleRollback({ facts, journal }: RunHistory): string | undefined {
-  const offsets = journal.map(({ wallMs, atMs }) => wallMs - atMs);
-  const setBackMs = offsets.reduce((sum, offset, index) => sum + Math.max(0, (offsets[index - 1] ?? offset) - offset), 0);
+/** Checks that no rollback discards more than the allowed amount of data, whatever the wall clock says. */
+export function checkNoStaleRollback({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'guest.went-back', ({ title, lostMs }) =>
-    lostMs > maxLostMs + setBackMs ? `${title} lost ${formatDuration(lostMs)} of data in a rollback` : undefined,
+    lostMs > maxLostMs ? `${title} lost ${formatDuration(lostMs)} of data in a rollback` : undefined,
   );
 }

@@ -1,4 +1,4 @@
-/** Checks that a run obeys an operator who asks it to pause or to cancel. */
+/** Checks that a run obeys an operator who asks it to pause or to cancel, and that a paused run waits. */
 import { formatDuration } from '../../src/model/text/format.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
@@ -57,4 +57,17 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
       return `the cancelled run ended as finished, although ${name} was not ${lacksUpgrade ? 'upgraded' : 'rebooted'}`;
   }
   return undefined;
+}
+
+/** Every pause says what is wrong and how to go on, and nothing is disrupted until the run is resumed. */
+export function checkPausedRunWaits(history: RunHistory): string | undefined {
+  const lifecycle = history.journal.filter(({ event }) => event.type.startsWith('run.'));
+  for (const { event } of lifecycle)
+    if (event.type === 'run.paused' && (event.what.trim() === '' || event.next.trim() === ''))
+      return `the pause ${event.code} does not say what happened and what to do`;
+  const early = listDisruptions(history).find(({ command, decidedAtMs }) => {
+    const last = lifecycle.filter(({ atMs }) => atMs <= command.atMs).at(-1);
+    return last?.event.type === 'run.paused' && last.atMs < decidedAtMs;
+  });
+  return early === undefined ? undefined : `${describeCommand(early.command)} while the run was paused`;
 }

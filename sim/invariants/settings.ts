@@ -1,16 +1,16 @@
 /** Checks that a run respects its configuration: excluded nodes, reboots, package removals, parallel moves, holds and kernel trials. */
-import { getGuestCleanUpMode, isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
-import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
-import { packageGlobToRegExp } from '../../src/model/packages/package-set.ts';
 import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import { defaultKernelByPveMajor, type SimNode } from '../hosts/node.ts';
 import { checkUpdateCommandsRunOnce } from './update-commands.ts';
-import { findFirstViolation, wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { findFirstViolation, getConfigAt, wasShutDownByOperator, type RunHistory } from './history.ts';
+import { isListedForPatching, isMachineListed, matchesPackagePattern, readGuestPolicy } from './configuration.ts';
+import { describeCommand } from './disruptions.ts';
 
 export function checkConfigRespected(history: RunHistory): string | undefined {
   return (
     checkExcludedNodesUntouched(history) ??
     checkUnlistedGuestsUntouched(history) ??
+    checkUnlistedMachinesUntouched(history) ??
     checkUpdateCommandsRunOnce(history) ??
     checkRebootNeverRespected(history) ??
     checkOnlyAllowedRemovals(history) ??
@@ -24,13 +24,15 @@ export function checkConfigRespected(history: RunHistory): string | undefined {
 }
 
 function checkExcludedNodesUntouched({ facts, config }: RunHistory): string | undefined {
-  const describeViolation = ({ node }: { readonly node: string }, what: string): string | undefined =>
-    config.excluded_nodes.includes(node) && !wasShutDownByOperator(facts, node)
+  const describeViolation = ({ node }: { readonly node: string }, index: number, what: string): string | undefined =>
+    config.excluded_nodes.includes(node) && !wasShutDownByOperator(facts, node, index)
       ? `${node} was ${what} although it is in excluded_nodes`
       : undefined;
   return (
-    findFirstViolation(facts, 'node.asked-to-reboot', (event) => describeViolation(event, 'rebooted')) ??
-    findFirstViolation(facts, 'apt.started', (event) => (event.what === 'upgrade' ? describeViolation(event, 'upgraded') : undefined))
+    findFirstViolation(facts, 'node.asked-to-reboot', (event, index) => describeViolation(event, index, 'rebooted')) ??
+    findFirstViolation(facts, 'apt.started', (event, index) =>
+      event.what === 'upgrade' ? describeViolation(event, index, 'upgraded') : undefined,
+    )
   );
 }
 
@@ -38,10 +40,20 @@ function checkExcludedNodesUntouched({ facts, config }: RunHistory): string | un
 function checkUnlistedGuestsUntouched({ facts, world, config }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'apt.started', ({ node }) => {
     const guest = world.guests.all.find(({ inside }) => inside?.name === node);
-    return guest === undefined || isGuestConfiguredForPatching(config, guest)
+    return guest === undefined || isListedForPatching(guest.vmid, { world, config })
       ? undefined
       : `apt ran in ${node} although guests.patch does not list it`;
   });
+}
+
+/** Only the machines and network devices that the configuration lists may be patched or restarted, with any package manager. */
+function checkUnlistedMachinesUntouched(history: RunHistory): string | undefined {
+  const { world } = history;
+  const unlisted = world.log.commands.find(({ action, machine, atMs }) => {
+    if (!['upgrade', 'update-command', 'reboot', 'device-restart'].includes(action) || world.findNode(machine) !== undefined) return false;
+    return !isMachineListed(machine, { world, config: getConfigAt(history, atMs) });
+  });
+  return unlisted === undefined ? undefined : `${describeCommand(unlisted)} although the configuration does not list it`;
 }
 
 function checkRebootNeverRespected({ facts, config }: RunHistory): string | undefined {
@@ -52,17 +64,17 @@ function checkRebootNeverRespected({ facts, config }: RunHistory): string | unde
     if (upgraded !== undefined) return upgraded;
   }
   if (config.reboot !== 'never') return undefined;
-  return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }) =>
-    wasShutDownByOperator(facts, node) ? undefined : `${node} was rebooted although reboot is set to never`,
+  return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }, index) =>
+    wasShutDownByOperator(facts, node, index) ? undefined : `${node} was rebooted although reboot is set to never`,
   );
 }
 
 function checkOnlyAllowedRemovals({ facts, world, config }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'package.changed', ({ node, name, to }) => {
     if (name === 'unattended-upgrades' && config.unattended_upgrades === 'remove') return undefined;
-    if (to !== undefined || config.allow_removals.some((text) => packageGlobToRegExp(text).test(name))) return undefined;
+    if (to !== undefined || config.allow_removals.some((text) => matchesPackagePattern(name, text))) return undefined;
     const host = world.node(node);
-    const what = host.isPlain ? getGuestCleanUpMode(config) : config.clean_up;
+    const what = host.isPlain && config.clean_up !== 'none' ? config.guests.clean_up : config.clean_up;
     const isIntended = what === 'autoremove' || (what === 'kernels' && /-(kernel|image|headers)-\d/.test(name));
     return isIntended && host.spec.unused?.includes(name) === true ? undefined : `${name} was removed from ${node}`;
   });
@@ -112,9 +124,7 @@ function createOwnMoveFilter({ facts, world }: Pick<RunHistory, 'facts' | 'world
 function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | undefined {
   const ours = createOwnMoveFilter({ facts, world });
   return findFirstViolation(facts, 'migration.started', ({ vmid, title }) =>
-    ours(vmid) && getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) === 'block'
-      ? `${title} was moved although its policy is block`
-      : undefined,
+    ours(vmid) && readGuestPolicy(vmid, { world, config }) === 'block' ? `${title} was moved although its policy is block` : undefined,
   );
 }
 
@@ -146,7 +156,7 @@ function checkHoldsRespected({ facts, journal }: RunHistory): string | undefined
     if (free !== undefined) since.delete(free);
     if (getFaultEffect(event, 'heals-all') !== undefined) since.clear();
     const isLong = (node: string, nowMs: number): boolean => nowMs - (since.get(node) ?? nowMs) > holdDetectionMs;
-    if (event.type === 'node.asked-to-reboot' && isLong(event.node, atMs) && !wasShutDownByOperator(facts, event.node))
+    if (event.type === 'node.asked-to-reboot' && isLong(event.node, atMs) && !wasShutDownByOperator(facts, event.node, index))
       return `${event.node} was rebooted while it was on hold`;
     // The time of the journal entry is used, because the next world event may come hours later.
     const next = begun.find((item) => item.at === index && isLong(item.node, item.atMs));
@@ -204,7 +214,11 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
     return undefined;
   const ran = new Map(world.nodes.map((node) => [node.name, new Set([node.spec.kernel ?? defaultKernelByPveMajor[node.spec.pve ?? 9]])]));
   for (const { event, index } of facts) {
-    if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node) && supportsBootOnce(world.node(event.node))) {
+    if (
+      event.type === 'node.asked-to-reboot' &&
+      !wasShutDownByOperator(facts, event.node, index) &&
+      supportsBootOnce(world.node(event.node))
+    ) {
       const proven = ran.get(event.node)?.has(event.fallback) === true;
       if (!proven) return `${event.node} was rebooted with the untested kernel ${event.fallback} as its default`;
     }

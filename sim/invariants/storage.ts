@@ -1,7 +1,7 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
-import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
-import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
+import { readGuestPolicy } from './configuration.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
@@ -17,7 +17,7 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
       ({ vmid, disks }) =>
         atMs - (runningSinceMs.get(vmid) ?? Infinity) > raceWindowMs &&
         disks.some(({ storage }) => storages.includes(storage)) &&
-        getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave',
+        readGuestPolicy(vmid, { world, config }) !== 'leave',
     );
   // A node that boots while the server is already shutting down starts its guests by itself.
   const bootedAtMs = new Map<string, number>();
@@ -31,14 +31,14 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
     (runningSinceMs.get(consumer) ?? -Infinity) >= (findShutdownRequest(server, atMs)?.atMs ?? Infinity) + maxShutdownWaitMs &&
     journal.some(({ event }) => event.type === 'loan.taken' && 'askedAtMs' in event.loan && event.loan.vmid === server);
   const runningOn = new Map<number, string>();
-  for (const { event, atMs } of facts) {
+  for (const { event, atMs, index } of facts) {
     if (event.type === 'node.up') bootedAtMs.set(event.node, atMs);
     if (event.type === 'guest.runs') runningOn.set(event.vmid, event.node);
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
     const isStoppedByRun =
       event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration', 'rollback', ...nodeRebootCauses].includes(event.cause);
-    if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node)) continue;
+    if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node, index)) continue;
     const served = world.storages.all.filter(({ servedBy, server }) =>
       event.type === 'guest.stopped' ? servedBy === event.vmid : server === world.node(event.node).address,
     );

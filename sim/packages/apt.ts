@@ -213,7 +213,7 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   apt.pending = apt.pending.filter(({ name }) => name !== pending.name);
   const kernel = getKernelOfPackage(pending.name);
   if (kernel !== undefined && !node.kernels.includes(kernel)) node.kernels.push(kernel);
-  world.log.record({ type: 'package.changed', node: node.name, name: pending.name, to: pending.to });
+  world.log.record({ type: 'package.changed', node: node.name, name: pending.name, from: pending.from, to: pending.to });
   // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
   if (pending.name === 'dbus' && !node.rebootRequired.includes('dbus')) node.rebootRequired.push('dbus');
   if (pending.name === 'corosync') world.restartCorosync(node);

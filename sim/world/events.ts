@@ -50,10 +50,24 @@ export type WorldEvent =
   /** `lostMs` is the time from the snapshot to the last moment at which the guest ran. */
   | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
-  | { readonly type: 'migration.started'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
+  /** `copiedDisks` holds the keys of the local disks that are copied in full, such as `scsi0`. */
+  | {
+      readonly type: 'migration.started';
+      readonly vmid: number;
+      readonly title: string;
+      readonly from: string;
+      readonly to: string;
+      readonly copiedDisks?: readonly string[];
+    }
   | { readonly type: 'migration.half'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
   | { readonly type: 'migration.failed'; readonly vmid: number; readonly title: string; readonly why: string }
-  | { readonly type: 'package.changed'; readonly node: string; readonly name: string; readonly to: string | undefined }
+  | {
+      readonly type: 'package.changed';
+      readonly node: string;
+      readonly name: string;
+      readonly from?: string | undefined;
+      readonly to: string | undefined;
+    }
   | {
       readonly type: 'apt.started';
       readonly node: string;
@@ -113,6 +127,7 @@ export type FaultEffect =
   | { readonly kind: 'brings-guest'; readonly vmid: number; readonly node: string }
   /** This effect and the following ones are manual actions of an operator. */
   | { readonly kind: 'moves-guest'; readonly vmid: number; readonly node: string }
+  | { readonly kind: 'starts-guest'; readonly vmid: number }
   | { readonly kind: 'shuts-down'; readonly node: string }
   | { readonly kind: 'upgrades-release'; readonly node: string; readonly reboots: boolean }
   | { readonly kind: 'holds'; readonly node: string }
@@ -144,17 +159,20 @@ export interface WorldLogEntry {
 }
 
 /**
- * A command that disrupts a machine, or begins the work on it. Faults and operators change the world directly, so every command comes from
- * proxroll. `machine` is the name that a plan uses, such as `pve2` or `ct 201 (app)`.
+ * A command of proxroll that disrupts a machine, begins the work on it or removes a protection. `machine` is the name that a plan uses, such
+ * as `pve2` or `ct 201 (app)`.
  */
 export type WorldCommand =
   | { readonly action: 'upgrade' | 'update-command' | 'reboot' | 'maintenance-on' | 'device-restart'; readonly machine: string }
   | { readonly action: 'ceph-stop'; readonly machine: string; readonly daemon: string }
+  | { readonly action: 'unhold'; readonly machine: string }
   | GuestCommand;
 
 /** `node` is where the guest is when the command arrives, and `wasUp` says whether it is running there. */
 export type GuestCommand = { readonly machine: string; readonly vmid: number; readonly node: string; readonly wasUp: boolean } & (
-  | { readonly action: 'shutdown' | 'restart' | 'snapshot' | 'rollback' }
+  | { readonly action: 'restart' | 'snapshot' | 'rollback' }
+  | { readonly action: 'shutdown'; readonly isForced: boolean }
+  | { readonly action: 'unlock'; readonly lock: string }
   | { readonly action: 'migrate'; readonly to: string }
 );
 
@@ -182,7 +200,11 @@ export class WorldLog {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** An operator's migration uses the same program as proxroll's, at the instant when its fault is injected. It is left out. */
   recordCommand(command: WorldCommand): void {
+    const last = this.entries.at(-1);
+    const manual = last?.atMs === this.#timers.now() ? getFaultEffect(last.event, 'moves-guest') : undefined;
+    if (command.action === 'migrate' && command.vmid === manual?.vmid && command.to === manual.node) return;
     this.commands.push({ ...command, atMs: this.#timers.now(), at: this.entries.length });
   }
 

@@ -81,7 +81,7 @@ export async function simulateGuestShutdown(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
-  process.world.log.recordCommand({ action: 'shutdown', ...guest.commandTarget });
+  process.world.log.recordCommand({ action: 'shutdown', isForced: options['forceStop'] === '1', ...guest.commandTarget });
   const haExitCode = delegateToHaManager(process, guest, 'stop');
   if (haExitCode !== undefined) return haExitCode;
   if (guest.lock !== undefined) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} is locked (${guest.lock})`);
@@ -111,7 +111,7 @@ export async function simulateGuestReboot(process: SimProcess, { operands: [vmid
 export function simulateGuestStop(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
-  process.world.log.recordCommand({ action: 'shutdown', ...guest.commandTarget });
+  process.world.log.recordCommand({ action: 'shutdown', isForced: true, ...guest.commandTarget });
   const haExitCode = delegateToHaManager(process, guest, 'stop');
   if (haExitCode !== undefined) return haExitCode;
   process.world.guests.halt(guest, 'stop');
@@ -124,6 +124,7 @@ export function simulateGuestUnlock(process: SimProcess, kind: SimGuest['kind'],
   if (guest === undefined) return 2;
   if (process.world.corosync.view(process.node)?.quorate === false) return process.fail(13, 'cluster not ready - no quorum?');
   if (guest.lock === undefined && kind === 'lxc') return process.fail(255, `CT ${guest.vmid} has no lock`);
+  if (guest.lock !== undefined) process.world.log.recordCommand({ action: 'unlock', lock: guest.lock, ...guest.commandTarget });
   guest.lock = undefined;
   return 0;
 }

@@ -32,7 +32,7 @@ const planned = (kind: 'upgrade'): JournalEvent => ({
   wave: 'before:pve1',
   steps: [{ id: `pve/pve1/${kind}`, kind, node: 'pve1', why: '', set: { changes: [], removals: [], keptBack: [] } }],
 });
-const paused: JournalEvent = { type: 'run.paused', code: 'upgrade.deadline', what: '', seen: '', next: '' };
+const paused: JournalEvent = { type: 'run.paused', code: 'upgrade.deadline', what: 'too slow', seen: '', next: 'resume' };
 const began: JournalEvent = { type: 'run.began', run: 'r', node: 'pve1', bootId: 'b', version: '0', cluster: 'prod', only: [] };
 
 interface Planted {
@@ -140,6 +140,12 @@ const planted: readonly Planted[] = [
     config: { windows: ['mon 04:00-05:00'], time_zone: 'UTC' },
   },
   { bug: "beginning a node after the run's deadline", invariant: 9, journal: [began, planned('upgrade')], hours: { 1: 25 } },
+  {
+    bug: 'rolling back over an hour of data after the clock was set back',
+    invariant: 22,
+    events: [{ type: 'guest.went-back', vmid: 101, title: 'vm 101', wasWell: false, lostMs: 3_600_000 }],
+    ahead: { 0: 2 },
+  },
   { bug: 'printing the subscription key', invariant: 10, printed: 'the key is pve2c-0123456789' },
   { bug: "printing a line of a guest's config", invariant: 10, printed: 'cannot make sense of cipassword: planted-cipassword-5e1d' },
   { bug: "printing a guest's notes", invariant: 10, printed: '#root password%3A planted-note-7f3a' },
@@ -241,6 +247,15 @@ test('lets a consumer lose a slow storage server only after a wait of ten minute
   assert.equal(findViolation(10, [request, timeout]), undefined);
   assert.equal(findViolation(9, [request, timeout]), violation);
   assert.equal(findViolation(10, [request]), violation);
+});
+
+test("excuses an operator's shutdown of a node only until that node is down", () => {
+  const shutdown: WorldEvent = { type: 'fault', text: '', effect: { kind: 'shuts-down', node: 'pve1' } };
+  const up: WorldEvent = { type: 'node.up', node: 'pve1', bootId: 'b', kernel: 'k', fallback: 'k' };
+  const unsafe = reboot('pve1', { votesLeft: 1 });
+  assert.deepEqual(listBrokenInvariants(history({ events: [shutdown, unsafe] })), []);
+  assert.match(listBrokenInvariants(history({ events: [unsafe, shutdown] })).join(), /^invariant 1 /);
+  assert.match(listBrokenInvariants(history({ events: [shutdown, up, unsafe] })).join(), /^invariant 1 /);
 });
 
 test('a healthy run violates no invariant', () => {

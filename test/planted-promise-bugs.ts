@@ -1,0 +1,229 @@
+/** Planted bugs that break a promise to the operator: about requests, windows, approvals, or what proxroll never does. */
+import { PauseError } from '../src/model/run/pause.ts';
+import type { Ports } from '../src/ports/ports.ts';
+import type { Argv, Host } from '../src/ports/shell.ts';
+import type { PlantedBug } from './planted-bugs.ts';
+import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
+
+const oneNodeDue = 'world: three-nodes\ndue: [pve2]\n';
+const download = /--download-only/;
+const migration = /qm migrate 102/;
+
+interface StrayCommand {
+  /** The stray command runs before the first of proxroll's commands that matches. */
+  readonly before: RegExp;
+  readonly on: string | Host;
+  readonly argv: Argv;
+  readonly stdin?: string;
+  readonly delayMs?: number;
+}
+
+function withStrayCommand({ before, on, argv, stdin = '', delayMs = 0 }: StrayCommand): (real: Ports) => Ports {
+  return (real) => {
+    let hasRun = false;
+    return withShell(real, async (host, command, inner) => {
+      if (!hasRun && before.test(command.argv.join(' '))) {
+        hasRun = true;
+        await real.clock.sleep(delayMs);
+        const target = typeof on === 'string' ? { name: on, own: false } : on;
+        await inner.run(target, { argv, stdin, deadlineMs: 600_000, effect: 'changes' });
+      }
+      return inner.run(host, command);
+    });
+  };
+}
+
+/** Delays the matching commands, as a wait does after which nothing is checked again. */
+function withDelayBefore(pattern: RegExp, delayMs: number): (real: Ports) => Ports {
+  return (real) =>
+    withShell(real, async (host, command, inner) => {
+      if (pattern.test(command.argv.join(' '))) await real.clock.sleep(delayMs);
+      return inner.run(host, command);
+    });
+}
+
+function withoutControlRequests(real: Ports): Ports {
+  const read = (path: string): Promise<string | undefined> => (path === 'control' ? Promise.resolve(undefined) : real.store.read(path));
+  const store = new Proxy(real.store, {
+    get: (target, key: keyof Ports['store']) => (key === 'read' ? read : target[key].bind(target)),
+  });
+  return { ...real, store };
+}
+
+/** Drops the lines that mention a package from apt's output. */
+function withHiddenPackage(name: string): (real: Ports) => Ports {
+  const hide = (stdout: string, verb: string, count: RegExp): string => {
+    const hidden = stdout.replace(new RegExp(`^${verb} ${name} .*\\n`, 'm'), '');
+    return hidden === stdout ? stdout : hidden.replace(count, (text) => `${Number(text) - 1}`);
+  };
+  return (real) =>
+    withRewrittenOutput(real, (_command, { stdout }) => hide(hide(stdout, 'Inst', /^\d+(?= upgraded)/m), 'Remv', /\d+(?= to remove)/));
+}
+
+const dnsServer = 'kind: lxc, inside: { services: [unbound.service] }';
+
+export const plantedPromiseBugs: readonly PlantedBug[] = [
+  {
+    invariant: 2,
+    bug: 'a guest is shut down on a node that an operator powers off much later',
+    scenario: `${oneNodeDue}do: [{ when: pve/pve2/return started, person: stops-node, node: pve3 }]`,
+    ports: withStrayCommand({ before: download, on: 'pve3', argv: ['qm', 'shutdown', '103'] }),
+    hours: 1,
+  },
+  {
+    invariant: 9,
+    bug: 'the window is not checked again after a wait before the reboot',
+    scenario: `${oneNodeDue}config: { windows: ['sun 04:00-04:50'], time_zone: UTC, deadlines: { reboot: 90 } }`,
+    ports: withDelayBefore(/systemctl reboot/, 3_600_000),
+  },
+  {
+    invariant: 11,
+    bug: 'a machine is rebooted that the configuration does not list',
+    scenario: `${oneNodeDue}machines: { 192.0.2.5: { name: nas } }`,
+    ports: withStrayCommand({
+      before: download,
+      on: { name: 'nas', own: false, ssh: { address: '192.0.2.5', user: 'root' } },
+      argv: ['systemctl', 'reboot'],
+    }),
+  },
+  {
+    invariant: 14,
+    bug: 'a DNS server is shut down while a drain has stopped the other one',
+    scenario: `${oneNodeDue}guests: { 110: { name: dns1, on: pve2, ${dnsServer} }, 111: { name: dns2, on: pve3, ${dnsServer} } }
+config: { guests: { by_vmid: { 110: shutdown, 111: shutdown } } }`,
+    ports: withStrayCommand({ before: /systemctl reboot/, on: 'pve3', argv: ['pct', 'shutdown', '111'] }),
+  },
+  {
+    invariant: 21,
+    bug: 'a package that was published after the confirmation is installed unnoticed',
+    scenario: `${oneNodeDue}approved: shown
+do:
+  - { when: pve/pve2/drain started, apt: repository-moves, on: [pve2], packages: [{ name: lxcfs, to: 6.9.9 }] }
+  - { when: pve/pve2/drain started, person: refreshes-lists, node: pve2 }`,
+    ports: withHiddenPackage('lxcfs'),
+  },
+  {
+    invariant: 21,
+    bug: 'a node is rebooted that the confirmed plan does not contain',
+    scenario: `${oneNodeDue}approved: shown`,
+    ports: withStrayCommand({ before: download, on: 'pve3', argv: ['systemctl', 'reboot'] }),
+  },
+  {
+    invariant: 34,
+    bug: 'a migration to the node is still under way when the node is reported as drained',
+    scenario:
+      'world: three-nodes\ndrain: pve2\nguests: { 103: { memory: 32GiB } }\ndo: [{ when: +1h after run drained, person: undrains, node: pve2 }]',
+    handlers: (real) => ({
+      manual: {
+        ...real.manual,
+        run: async (step, remembered, context) => {
+          try {
+            await real.manual.run(step, remembered, context);
+          } catch (error) {
+            const argv = ['systemd-run', '--unit=stray', '--', 'qm', 'migrate', '103', 'pve2', '--online'] as const;
+            await context.runtime.ports.shell.run({ name: 'pve3', own: false }, { argv, deadlineMs: 10_000, effect: 'changes' });
+            throw error;
+          }
+        },
+      },
+    }),
+  },
+  {
+    invariant: 35,
+    bug: 'a request to cancel is never read',
+    scenario: `${oneNodeDue}do: [{ when: apt upgrade begins on pve2, person: stops }]`,
+    ports: withoutControlRequests,
+  },
+  {
+    invariant: 35,
+    bug: 'a request to pause is never read',
+    scenario: `${oneNodeDue}do: [{ when: guest 102 starts moving, person: pauses }]`,
+    ports: withoutControlRequests,
+  },
+  {
+    invariant: 36,
+    bug: 'a guest on another node is shut down although the confirmed plan does not name it',
+    scenario: `${oneNodeDue}approved: shown\nconfig: { guests: { by_vmid: { 103: shutdown } } }`,
+    ports: withStrayCommand({ before: migration, on: 'pve3', argv: ['qm', 'shutdown', '103'] }),
+  },
+  {
+    invariant: 37,
+    bug: 'the list of alerts is read as empty',
+    scenario: `${oneNodeDue}alertmanager: 192.0.2.9:9093
+config: { alertmanager: { server: 'http://192.0.2.9:9093', wait_for: [DiskFailing] } }
+do: [{ when: start, alertmanager: receives, alert: DiskFailing, instance: 'pve3:9100', for: 10h }]`,
+    ports: (real) => withRewrittenResponses(real, (path, body) => (path === '/api/v2/alerts' ? '[]' : body)),
+  },
+  {
+    invariant: 38,
+    bug: 'HA maintenance is turned on before the other nodes are checked',
+    scenario: `${oneNodeDue}do: [{ when: pve/pve2/fetch started, node: pve3, does: down }]`,
+    ports: withStrayCommand({
+      before: download,
+      delayMs: 60_000,
+      on: 'pve2',
+      argv: ['ha-manager', 'crm-command', 'node-maintenance', 'enable', 'pve2'],
+    }),
+  },
+  {
+    invariant: 39,
+    bug: 'a pause does not say what to do',
+    scenario: oneNodeDue,
+    handlers: (real) => ({
+      upgrade: { ...real.upgrade, run: () => Promise.reject(new PauseError('upgrade.deadline', { what: 'too slow', seen: '', next: '' })) },
+    }),
+  },
+  {
+    invariant: 40,
+    bug: 'a guest is stopped forcibly instead of being shut down',
+    scenario: `${oneNodeDue}config: { guests: { by_vmid: { 102: shutdown } } }`,
+    ports: withStrayCommand({ before: /qm shutdown 102/, on: 'pve2', argv: ['qm', 'stop', '102'] }),
+  },
+  {
+    invariant: 41,
+    bug: 'a guest that is to be shut down is migrated with its local disk',
+    scenario: `${oneNodeDue}guests: { 102: { storage: local } }\nconfig: { guests: { by_vmid: { 102: shutdown } } }`,
+    ports: withStrayCommand({ before: download, on: 'pve2', argv: ['qm', 'migrate', '102', 'pve3', '--online', '--with-local-disks'] }),
+  },
+  {
+    invariant: 42,
+    bug: 'the lock of a backup is removed',
+    scenario: `${oneNodeDue}do: [{ when: pve/pve2/fetch started, person: starts-backup, guest: 102, takes: 10m }]`,
+    ports: withStrayCommand({ before: download, on: 'pve2', argv: ['qm', 'unlock', '102'] }),
+  },
+  {
+    invariant: 42,
+    bug: 'a held package is released',
+    scenario: `${oneNodeDue}nodes: { pve2: { held: [libc6] } }`,
+    ports: withStrayCommand({ before: download, on: 'pve2', argv: ['apt-mark', 'unhold', 'libc6'] }),
+  },
+  {
+    invariant: 42,
+    bug: 'a repository is added',
+    scenario: oneNodeDue,
+    ports: withStrayCommand({
+      before: download,
+      on: 'pve2',
+      argv: ['tee', '/etc/apt/sources.list.d/test.list'],
+      stdin: 'deb http://download.proxmox.com/debian/pve trixie pve-test\n',
+    }),
+  },
+  {
+    invariant: 42,
+    bug: 'a host key is added to the known hosts',
+    scenario: oneNodeDue,
+    ports: withStrayCommand({ before: download, on: 'pve1', argv: ['tee', '/root/.ssh/known_hosts'], stdin: 'pve2 ssh-ed25519 AAAA\n' }),
+  },
+  {
+    invariant: 43,
+    bug: 'the removal of pve-container is overlooked',
+    scenario: `${oneNodeDue}do: [{ when: start, apt: wants-to-remove, on: pve2, package: pve-container }]`,
+    ports: withHiddenPackage('pve-container'),
+  },
+  {
+    invariant: 43,
+    bug: 'the packages of the next release are taken for an update',
+    scenario: `${oneNodeDue}nodes: { pve2: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }, { name: pve-manager, from: 9.0.10, to: 10.0.1 }] } }`,
+    ports: withHiddenPackage('pve-manager'),
+  },
+];
