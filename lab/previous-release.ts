@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-const previous = { version: '0.3.0', commit: '1bbcca3144fa7614fc89bdc7291ecaf789374b14' };
+export const previousRelease = { version: '0.4.0', commit: '9107eab388163393c03062b3106ea42bf2faf5be' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
  * @returns The path of the package.
  */
 export async function buildPreviousReleasePackage(): Promise<string> {
-  const name = `proxroll_${previous.version}_all.deb`;
+  const name = `proxroll_${previousRelease.version}_all.deb`;
   const folder = join(root, 'build/previous-release');
   const deb = join(folder, name);
   if (await exists(deb)) return deb;
@@ -34,12 +34,12 @@ export async function buildPreviousReleasePackage(): Promise<string> {
 
 async function buildPackageIn(tree: string): Promise<void> {
   const archive = join(tree, 'source.tar');
-  const { exitCode, stderr } = await tryCommand(['git', 'archive', `--output=${archive}`, previous.commit], { cwd: root });
+  const { exitCode, stderr } = await tryCommand(['git', 'archive', `--output=${archive}`, previousRelease.commit], { cwd: root });
   if (exitCode !== 0)
     throw new LabUnavailableError(
-      `Cannot read commit ${previous.commit} (release ${previous.version}): ${stderr.trim()}. Fetch the full history, or pass --previous DEB.`,
+      `Cannot read commit ${previousRelease.commit} (release ${previousRelease.version}): ${stderr.trim()}. Fetch the full history, or pass --previous DEB.`,
     );
-  console.log(`building the package of ${previous.version}`);
+  console.log(`building the package of ${previousRelease.version}`);
   await run(['tar', '--extract', `--file=${archive}`], { cwd: tree });
   await run(['./build.sh', 'package'], { cwd: tree });
 }

@@ -10,9 +10,10 @@ import { listScenarioKeys } from './scenario-keys.ts';
 import { runConfigShow } from './config-show.ts';
 import { storeApproval } from './stored-approval.ts';
 import { probeWebRoutes, webRequests } from './web-routes.ts';
+import { readUnreleasedVersionOrExit } from './unreleased-version.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+const version = readUnreleasedVersionOrExit();
 const folder = join(root, 'test/released', version);
 
 /** Between them, these plans have drained nodes, moved, shut down and patched guests, and a machine of every later stage. */

@@ -1,13 +1,14 @@
 /**
  * `npm run journals` records the journals of the version in package.json in `test/journals/<release>/`, each with its scenario. Existing
- * files are kept, because the fixtures of a release never change. `npm run journals -- --update` rewrites all journals of this version, and
- * must only be used before it is released.
+ * files are kept, because the fixtures of a release never change. `npm run journals -- --update` rewrites all journals of this version. Both
+ * are refused once it is released.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseScenario } from '../sim/scenario/scenario.ts';
 import { scenariosFolder } from './golden-log.ts';
 import { journalsFolder, playScenario, journalScenarioNames } from './journal-fixtures.ts';
+import { readUnreleasedVersionOrExit } from './unreleased-version.ts';
 
 const args = process.argv.slice(2);
 if (args.some((word) => word !== '--update')) {
@@ -16,7 +17,7 @@ if (args.some((word) => word !== '--update')) {
 } else await writeAll(args.includes('--update'));
 
 async function writeAll(updating: boolean): Promise<void> {
-  const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string };
+  const version = readUnreleasedVersionOrExit();
   const folder = join(journalsFolder, version);
   mkdirSync(folder, { recursive: true });
   for (const name of journalScenarioNames) {

@@ -39,12 +39,12 @@ const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expec
 };
 
 /** A guest that may be rolled back automatically gets a restart of its own. With `keep`, it shares the restart of its node. */
-const buildConfig = (mailSnapshot: 'true' | 'keep'): string => `guests:
+const config = `guests:
   by_vmid: { 130: shutdown }
   patch:
     110: { name: dns1, checks: ['http://:${shopPort}/'] }
     120: { name: web, snapshot: true, checks: ['http://:${shopPort}/'] }
-    130: { name: mail, snapshot: ${mailSnapshot}, checks: ['http://:${shopPort}/'] }
+    130: { name: mail, snapshot: keep, checks: ['http://:${shopPort}/'] }
 `;
 
 interface Setup {
@@ -56,7 +56,7 @@ interface Setup {
 
 export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`nodes and guests in one run, ${suite}`);
-  const setup = await setUp(labRun, suite, deb, buildConfig('keep'));
+  const setup = await setUp(labRun, suite, deb);
   const { phase } = await runServiceToEnd(setup.cluster);
   return verifyRun(setup, phase, []);
 }
@@ -64,8 +64,7 @@ export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequ
 /** The previous release pauses while a node is drained and a guest is upgraded but not yet restarted. */
 export async function proveHandover(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`a run that the previous release paused, ${suite}`);
-  // 0.3.0 shared the restart with either setting, and its plan is kept.
-  const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()), buildConfig('true'));
+  const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()));
   const { cluster } = setup;
   const ownNode = cluster.node('pve1');
   await startService(cluster);
@@ -100,7 +99,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
   ]);
 }
 
-async function setUp(labRun: LabRun, suite: Suite, deb: string, config: string): Promise<Setup> {
+async function setUp(labRun: LabRun, suite: Suite, deb: string): Promise<Setup> {
   const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
