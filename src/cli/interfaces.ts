@@ -33,6 +33,7 @@ import type { UnifiDeviceList } from '../stages/unifi/list-devices.ts';
 import type { NotificationReceiverSet } from './actions/loaded-receivers.ts';
 import type { ReportWriteResult } from './actions/report-files.ts';
 import type { Shell } from '../ports/shell.ts';
+import type { LostDrain, LostDrainRemains } from '../model/run/lost-drain.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows'> {
@@ -255,6 +256,14 @@ export interface CliActions {
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
   refreshInventory(): Promise<string | undefined>;
+  /** Reads from the cluster lock whether this node has begun a drain that no journal accounts for. */
+  readLostDrain(): Promise<QueryResult<LostDrain | 'none'>>;
+  /**
+   * Removes the cluster lock of such a drain, and changes nothing else.
+   *
+   * @throws CommandRefusedError if the lock cannot be removed, or if `undrain` finds the work on the node unfinished.
+   */
+  releaseLostDrain(drain: LostDrain, command: 'undrain' | 'cancel'): Promise<LostDrainRemains>;
   /** Sends a reminder if a node is drained and none was sent today, and waits for its delivery. */
   remindOfDrainedNode(): Promise<void>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */

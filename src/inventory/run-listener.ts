@@ -35,6 +35,7 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
     onEvent: ignore,
     onUpcomingRun: ignore,
     onOperatorNeeded: ignore,
+    onLostDrain: ignore,
     onError: ignore,
     waitForPending: () => Promise.resolve(),
   };

@@ -26,6 +26,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import { findUnverifiedDrainedNode, isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
+import { findForeignDrainLock } from '../model/run/lost-drain.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -106,7 +107,12 @@ export function buildMetrics(
     version,
     cluster: getClusterLabel(snapshot, lastRun),
     ...(snapshot === undefined ? {} : { web: resolveProxmoxWebUrl(web, snapshot) }),
-    ...omitUndefined({ lookedAtMs: snapshot?.takenAtMs, lastSuccessMs, refusedAtMs }),
+    ...omitUndefined({
+      lookedAtMs: snapshot?.takenAtMs,
+      lastSuccessMs,
+      refusedAtMs,
+      lostDrain: snapshot && findLostDrain(snapshot, lastRun),
+    }),
     ...(lastRun === undefined ? {} : { lastRun: buildRunMetrics(lastRun, isRunActive && history.failedRun !== lastRun.run) }),
     machines: [
       ...Object.entries(history.machines ?? {})
@@ -128,6 +134,11 @@ export function buildMetrics(
       return { ...metrics, ...omitUndefined({ ...stored, rebootLeft }) };
     }),
   };
+}
+
+function findLostDrain({ lock, ownNode }: ClusterState, lastRun: RunState | undefined): ClusterMetrics['lostDrain'] {
+  const holder = lock.known ? findForeignDrainLock(lock.value, lastRun?.run) : undefined;
+  return holder?.node === ownNode ? { node: holder.manualNode, sinceMs: holder.sinceMs } : undefined;
 }
 
 /** Describes what the next scheduled run is expected to do. */

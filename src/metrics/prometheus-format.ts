@@ -103,8 +103,9 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     ({ securitySinceMs }) => toSeconds(securitySinceMs),
   );
   perNode('hold', 'Whether the node is on hold.', ({ held }) => toFlag(held));
-  if (lastRun?.drained !== undefined) {
-    const { node, sinceMs } = lastRun.drained;
+  const drained = metrics.lostDrain ?? lastRun?.drained;
+  if (drained !== undefined) {
+    const { node, sinceMs } = drained;
     gauge('node_drained', 'The node that is drained for manual maintenance, as a label.', [[1, { node }]]);
     gauge('node_drained_since_timestamp_seconds', 'When the drained node became safe to work on.', [[toSeconds(sinceMs), { node }]]);
   }

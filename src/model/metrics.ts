@@ -24,6 +24,8 @@ export interface ClusterMetrics {
   /** The last time that a run was not allowed to start, because a check failed or another run was in progress. */
   readonly refusedAtMs?: number;
   readonly lastRun?: RunMetrics;
+  /** A node that this node has drained, if only the cluster lock still says so. */
+  readonly lostDrain?: { readonly node: string; readonly sinceMs: number };
   readonly nodes: readonly NodeMetrics[];
   readonly machines?: readonly MachineMetrics[];
   /** The update metrics of every machine that is selected for patching, including the nodes. */

@@ -10,6 +10,7 @@ import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { getNotificationRunFields, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import type { ReminderOccasion } from './run-listener.ts';
+import { describeLostJournal, formatLostDrainAdvice, type LostDrain } from '../model/run/lost-drain.ts';
 
 /** Builds the notification that the node is empty and safe to work on. */
 export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus, atMs: number): NotificationMessage {
@@ -39,7 +40,7 @@ export function buildDrainReminderNotification(
     kind: occasion === 'timer-start' ? 'blocked' : 'paused',
     severity: problem === undefined ? 'warning' : 'error',
     outcome: occasion === 'timer-start' ? `not started: ${node} is drained` : `${node} is still drained`,
-    text: `${node} has been drained for ${formatDuration(atMs - sinceMs)}, since ${formatDateTime(sinceMs)}. ${capitalizeSentence(formatSuspendedRunsNotice(node))}.`,
+    text: formatReminderText(node, sinceMs, atMs),
     code: problem?.code ?? 'node.drained',
     facts: toNotificationFacts(
       ...(problem === undefined ? [] : [['problem', `${problem.what}; ${problem.seen}`] as const]),
@@ -48,6 +49,25 @@ export function buildDrainReminderNotification(
       buildNextStepFact(state, drain),
     ),
   };
+}
+
+export function buildLostDrainReminderNotification(cluster: string, drain: LostDrain, atMs: number): NotificationMessage {
+  const { node, host, sinceMs } = drain;
+  return {
+    cluster,
+    host,
+    atMs,
+    kind: 'paused',
+    severity: 'warning',
+    outcome: `${node} is still drained`,
+    text: formatReminderText(node, sinceMs, atMs),
+    code: 'lock',
+    facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', `on ${host}, ${formatLostDrainAdvice(node)}`]),
+  };
+}
+
+function formatReminderText(node: string, sinceMs: number, atMs: number): string {
+  return `${node} has been drained for ${formatDuration(atMs - sinceMs)}, since ${formatDateTime(sinceMs)}. ${capitalizeSentence(formatSuspendedRunsNotice(node))}.`;
 }
 
 function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {

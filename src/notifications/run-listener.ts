@@ -4,6 +4,7 @@ import type { RunOutcome } from '../engine/lifecycle/execute-run.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';
+import type { LostDrain } from '../model/run/lost-drain.ts';
 
 /** `timer-start` means that the timer started no run because of the paused one. */
 export type ReminderOccasion = 'timer-start' | 'daily-refresh';
@@ -20,6 +21,8 @@ export interface RunListener {
   onUpcomingRun(run: UpcomingRun, clusterState: ClusterState): void;
   /** Reports that the given run is still paused and needs an administrator. */
   onOperatorNeeded(state: RunState, occasion: ReminderOccasion): void;
+  /** Reports that a node is still drained, although the journal of its drain is lost. */
+  onLostDrain(drain: LostDrain): void;
   /** Reports that the run ended with an error. */
   onError(error: unknown): void;
   /** Waits up to a minute until everything that was reported so far has been delivered. */

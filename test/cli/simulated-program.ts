@@ -27,7 +27,7 @@ import type { Ports } from '../../src/ports/ports.ts';
 import type { ShellCommand } from '../../src/ports/shell.ts';
 import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
 import { createNotifier } from '../../src/notifications/notifier.ts';
-import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
+import { readLatestAndUnfinishedRuns } from '../../src/engine/journal/stored-runs.ts';
 import type { Runtime, Stages } from '../../src/engine/runtime.ts';
 import { SimAgent } from '../../sim/runtime/agent.ts';
 import { SimHttp, type SimHttpService } from '../../sim/runtime/http.ts';
@@ -193,7 +193,8 @@ export class SimulatedProgram {
           err: (text) => (this.log += text),
         });
         // The service has scheduled the reboot of its own node.
-        return (await findUnfinishedRun(ports.store))?.phase === 'running' ? new Promise<never>(() => undefined) : exit;
+        const runs = await readLatestAndUnfinishedRuns(ports.store);
+        return runs.some((run) => run.readable && run.state.phase === 'running') ? new Promise<never>(() => undefined) : exit;
       },
     });
     this.disk.onWrite = (count) => {

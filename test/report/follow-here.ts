@@ -79,6 +79,7 @@ const actions = createCliActions(
       onEnd: never,
       onUpcomingRun: never,
       onOperatorNeeded: never,
+      onLostDrain: never,
       onError: never,
       waitForPending: never,
       flush: never,

@@ -56,6 +56,7 @@ import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
 import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
+import { createLostDrainActions } from './lost-drain-actions.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -70,11 +71,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
+    ...createLostDrainActions(runtime),
     ...createHoldActions(runtime, localShell, caller),
     ...createInventoryActions(runtime, isServiceActive, async () => {
       if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();
     }),
-    remindOfDrainedNode: () => remindOfDrainedNode(runtime.ports, listener),
+    remindOfDrainedNode: () => remindOfDrainedNode(runtime, listener),
     ...metricsActions,
     setServiceStatus,
     check: async () => {

@@ -5,6 +5,8 @@ import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts
 import type { ReminderOccasion, RunListener } from '../../notifications/run-listener.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
+import { readLostDrain } from '../../engine/lifecycle/lost-drain.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 
 /** This file holds the time of the last reminder, so that the limit applies across processes and reboots. */
 const lastReminderPath = 'drain-reminder';
@@ -12,7 +14,12 @@ const lastReminderPath = 'drain-reminder';
 const minGapMs = 12 * 3_600_000;
 
 /** Sends the daily reminder if a node is drained and the reminder is due, and waits for its delivery. */
-export async function remindOfDrainedNode(ports: Pick<Ports, 'store' | 'clock'>, listener: RunListener): Promise<void> {
+export async function remindOfDrainedNode(runtime: Runtime, listener: RunListener): Promise<void> {
+  const { ports } = runtime;
+  const lost = await readLostDrain(runtime);
+  // If the lock cannot be read, the refresh that follows reports that the cluster file system is unavailable.
+  if (lost.known && lost.value !== 'none' && (await claimReminder(ports, lost.value.sinceMs, 'daily-refresh')))
+    listener.onLostDrain(lost.value);
   for (const run of await readLatestAndUnfinishedRuns(ports.store))
     if (run.readable && findDrainedNode(run.state) !== undefined) await remindOfPausedRun(ports, listener, run.state, 'daily-refresh');
   await listener.waitForPending();
@@ -20,22 +27,29 @@ export async function remindOfDrainedNode(ports: Pick<Ports, 'store' | 'clock'>,
 
 /** Tells the listener that a run is waiting for the administrator. For a drained node, both occasions share one daily limit. */
 export async function remindOfPausedRun(
-  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  ports: Pick<Ports, 'store' | 'clock'>,
   listener: RunListener,
   state: RunState,
   occasion: ReminderOccasion,
 ): Promise<void> {
   const drained = findDrainedNode(state);
-  if (drained !== undefined) {
-    const nowMs = clock.now();
-    const storedMs = Number(await store.read(lastReminderPath));
-    // A reminder from before this drain was about an earlier one. The drain's own notification counts as the first reminder, except that
-    // it has not told anybody about a run that the timer could not start.
-    const lastMs = storedMs >= drained.sinceMs ? storedMs : occasion === 'daily-refresh' ? drained.sinceMs : undefined;
-    if (lastMs !== undefined && !isReminderDue(lastMs, nowMs)) return;
-    await ignoreDiskFullError(store.write(lastReminderPath, `${nowMs}\n`));
-  }
-  listener.onOperatorNeeded(state, occasion);
+  if (drained === undefined || (await claimReminder(ports, drained.sinceMs, occasion))) listener.onOperatorNeeded(state, occasion);
+}
+
+/** Returns whether a reminder is due, and if so records it as sent. */
+async function claimReminder(
+  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  drainedAtMs: number,
+  occasion: ReminderOccasion,
+): Promise<boolean> {
+  const nowMs = clock.now();
+  const storedMs = Number(await store.read(lastReminderPath));
+  // A reminder from before this drain was about an earlier one. The drain's own notification counts as the first reminder, except that
+  // it has not told anybody about a run that the timer could not start.
+  const lastMs = storedMs >= drainedAtMs ? storedMs : occasion === 'daily-refresh' ? drainedAtMs : undefined;
+  if (lastMs !== undefined && !isReminderDue(lastMs, nowMs)) return false;
+  await ignoreDiskFullError(store.write(lastReminderPath, `${nowMs}\n`));
+  return true;
 }
 
 /** A last reminder that lies far in the future comes from a wrong clock, and must not suppress all further reminders. */

@@ -15,6 +15,7 @@ import { addNotificationLinks } from '../../notifications/message-facts.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
+import { buildLostDrainReminderNotification } from '../../notifications/drain-messages.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -70,6 +71,7 @@ export function createNotificationListener(
       notify(buildUpcomingRunNotification(origin, clock.now(), run));
     },
     onOperatorNeeded: (state, occasion) => notify(buildStillPausedNotification(state, clock.now(), occasion)),
+    onLostDrain: (drain) => notify(buildLostDrainReminderNotification(origin.cluster, drain, clock.now())),
     onError: (error) => {
       notifyPause();
       notify(buildRunFailedNotification(origin, clock.now(), error instanceof Error ? error.message : String(error)));
@@ -87,6 +89,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onEnd: (outcome) => listeners.forEach((listener) => listener.onEnd(outcome)),
     onUpcomingRun: (run, clusterState) => listeners.forEach((listener) => listener.onUpcomingRun(run, clusterState)),
     onOperatorNeeded: (state, occasion) => listeners.forEach((listener) => listener.onOperatorNeeded(state, occasion)),
+    onLostDrain: (drain) => listeners.forEach((listener) => listener.onLostDrain(drain)),
     onError: (error) => listeners.forEach((listener) => listener.onError(error)),
     waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),
     flush: async (isUrgent) => void (await Promise.all(listeners.map((listener) => listener.flush(isUrgent)))),

@@ -16,6 +16,7 @@ import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
+import { findLostDrain, releaseLostDrain } from '../lost-drain.ts';
 
 interface UndrainOptions {
   readonly accept?: readonly string[];
@@ -99,6 +100,9 @@ function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun:
 async function undrain(session: CliSession, node: string, { accept, json }: UndrainOptions): Promise<void> {
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
+  const lost = await findLostDrain(session, actions);
+  if (lost?.node === node) return releaseLostDrain(session, actions, lost, { command: 'undrain', json: json === true });
+  if (lost !== undefined) throw createWrongNodeError(node, lost.node);
   const readDrainRun = async () => requireDrainRun(node, await findNewestUnfinishedRun(actions));
   const { isServiceActive, state } = await readRunToResume(session, actions, readDrainRun);
   if (!isServiceActive) {
@@ -145,6 +149,10 @@ function requireDrainRun(node: string, state: RunState | undefined): RunState {
       `the drain of ${manualNode} has not finished`,
       'see why: proxroll status; or undo it: proxroll cancel',
     );
-  if (manualNode !== node) throw new CommandRefusedError(what, `the drained node is ${manualNode}`, `proxroll undrain ${manualNode}`);
+  if (manualNode !== node) throw createWrongNodeError(node, manualNode);
   return state;
+}
+
+function createWrongNodeError(node: string, drainedNode: string): CommandRefusedError {
+  return new CommandRefusedError(`${node} is not drained`, `the drained node is ${drainedNode}`, `proxroll undrain ${drainedNode}`);
 }

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { formatTemporaryChanges, buildTemporaryChangesJson } from '../../report/status/temporary-changes.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
+import { reportLostDrain } from '../lost-drain.ts';
 
 export function addTemporaryChangesCliCommand(program: Command, session: CliSession): void {
   program
@@ -9,9 +10,12 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
     .description('list the temporary changes that a run has made, and how to undo them manually')
     .option('--json', 'print the result as JSON')
     .action(async ({ json }: { json?: true }) => {
-      const state = await findCurrentOrLatestRun(await session.connectForRecords());
+      const actions = await session.connectForRecords();
+      const lostDrain = await reportLostDrain(session, actions);
+      const state = await findCurrentOrLatestRun(actions);
       if (json) session.printJson(state === undefined ? [] : buildTemporaryChangesJson(state));
-      else if (state === undefined || state.loans.length === 0) session.print('No temporary changes are in place.');
-      else session.print(formatTemporaryChanges(state, session.textOptions().width).join('\n').trimStart());
+      else if (state !== undefined && state.loans.length > 0)
+        session.print(formatTemporaryChanges(state, session.textOptions().width).join('\n').trimStart());
+      else if (lostDrain === undefined) session.print('No temporary changes are in place.');
     });
 }

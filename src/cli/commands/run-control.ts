@@ -6,6 +6,7 @@ import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import { findLostDrain, releaseLostDrain } from '../lost-drain.ts';
 
 export function addPauseAndStopCommands(program: Command, session: CliSession): void {
   program
@@ -91,6 +92,10 @@ export function addCancelCommands(program: Command, session: CliSession): void {
  */
 async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions): Promise<void> {
   const actions = await session.connectForRecords();
+  const lost = await findLostDrain(session, actions);
+  // An active service is a scheduled run that is waiting for the lock. Cancelling that wait must not end the node's protection.
+  if (lost !== undefined && !(await actions.isServiceActive()))
+    return releaseLostDrain(session, actions, lost, { command: 'cancel', json: json === true });
   if ((await actions.cancel()) === 'nothing') {
     if (json) session.printJson({ phase: 'none' });
     session.printNotice('There is no unfinished run.');

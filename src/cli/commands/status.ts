@@ -12,6 +12,7 @@ import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts'
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import { reportLostDrain } from '../lost-drain.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -27,12 +28,15 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         session.exit = await showRunProgressUntilEnd(session, actions, json ? session.environment.err : out, json === true);
         return;
       }
+      const lostDrain = await reportLostDrain(session, actions);
+      if (lostDrain !== undefined) session.exit = Exit.paused;
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
       const nextRun = await describeNextScheduledRun(session);
       const inventory = await actions.readInventory();
       const updates = buildInventorySummaryJson(inventory, clock.now());
+      const optionalFields = omitUndefined({ lastStart, lostDrain, nextRunAtMs: nextRun?.startsMs });
       const notes = [
         ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
@@ -42,11 +46,10 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : { ...newest, cancelling: undefined };
       if (state === undefined) {
-        if (json)
-          return session.printJson({ phase: 'none', holds, updates, ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }) });
-        session.print('There has been no run on this node yet. Preview a run: proxroll plan');
+        if (json) return session.printJson({ phase: 'none', holds, updates, ...optionalFields });
+        if (lostDrain === undefined) session.print('There has been no run on this node yet. Preview a run: proxroll plan');
         notes.forEach((note) => session.print(note));
-        return printNextScheduledRun(session, nextRun);
+        return lostDrain === undefined ? printNextScheduledRun(session, nextRun) : undefined;
       }
       const isInterrupted = state.phase === 'running' && !isServiceActive;
       const earlier = state.phase === 'running' ? await actions.readEarlierRuns(state.run) : [];
@@ -56,15 +59,15 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           carried: isServiceActive,
           holds,
           updates,
-          ...omitUndefined({ lastStart, nextRunAtMs: nextRun?.startsMs }),
+          ...optionalFields,
         });
       else {
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), isInterrupted ? 'lost' : earlier));
         notes.forEach((note) => session.print(note));
         // The status of a drained node already says that scheduled runs are suspended.
-        if (findDrainedNode(state) === undefined) printNextScheduledRun(session, nextRun);
+        if (findDrainedNode(state) === undefined && lostDrain === undefined) printNextScheduledRun(session, nextRun);
       }
       if (isInterrupted) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
-      session.exit = state.phase === 'paused' || isInterrupted ? Exit.paused : getFinishedRunExitCode(state);
+      session.exit = state.phase === 'paused' || isInterrupted || lostDrain !== undefined ? Exit.paused : getFinishedRunExitCode(state);
     });
 }

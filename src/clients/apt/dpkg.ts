@@ -243,3 +243,11 @@ export function pickVersionsComparedBetweenNodes(installed: InstalledVersions): 
     }),
   );
 }
+
+/** Summarizes the output of `dpkg --audit`. `repair` holds the commands that finish the installation. */
+export function summarizeDpkgAudit(
+  audit: string,
+): 'none' | { readonly names: readonly string[]; readonly isDpkgRunning: boolean; readonly repair: string } {
+  if (audit.trim() === '') return 'none';
+  return { names: listPackagesInDpkgAudit(audit), isDpkgRunning: wasDpkgBusyDuringAudit(audit), repair: formatDpkgRepairCommands(audit) };
+}

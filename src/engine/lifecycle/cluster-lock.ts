@@ -23,6 +23,7 @@ import { isTransientError } from '../steps/transient-errors.ts';
 import type { Runtime } from '../runtime.ts';
 import { retryTransientErrors, type RetryOptions } from '../steps/waiting.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { findForeignDrainLock } from '../../model/run/lost-drain.ts';
 
 export interface ClusterLock {
   /**
@@ -52,14 +53,15 @@ const expiryDelayMs = 1000;
  * Acquires the cluster lock, or reports who holds it.
  *
  * Two kinds of stale lock are taken over: a lock that has not been refreshed for 120 s, and a lock left by an earlier process on this node.
- * The earlier process must have exited, because the current process holds the lock on the state directory.
+ * The earlier process must have exited, because the current process holds the lock on the state directory. The lock of another run that
+ * drains a node is never stale.
  *
  * @throws PauseError if the cluster file system stays read-only until the timeout, for example without quorum.
  */
 export async function acquireClusterLock(
   runtime: Runtime,
   cluster: ClusterState,
-  run: string,
+  { run, manualNode }: Pick<ClusterLockHolder, 'run' | 'manualNode'>,
   retry: Pick<RetryOptions, 'timeoutMs' | 'stop' | 'next' | 'onLongWait'>,
 ): Promise<ClusterLockAttemptResult> {
   const { shell, clock } = runtime.ports;
@@ -68,14 +70,14 @@ export async function acquireClusterLock(
   return retryTransientErrors(
     { ...retry, clock, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
-      const holder = await tryAcquire(localShell, clock);
+      const holder = (await findDrainHolder(localShell, cluster, run)) ?? (await tryAcquire(localShell, clock, run));
       if (holder !== undefined) return { kind: 'busy', holder };
       await writeClusterLockHolderFile(localShell, {
         node: cluster.ownNode,
         run,
         bootId: getNodeBootId(cluster, cluster.ownNode),
         sinceMs: clock.now(),
-        ...omitUndefined({ manualNode: runtime.config.manualNode }),
+        ...omitUndefined({ manualNode }),
       });
       return { kind: 'taken', lock: createLockHandle(localShell, run) };
     },
@@ -121,9 +123,19 @@ export async function keepClusterLockAlive(
   }
 }
 
-async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string | undefined> {
+/** The holder's file protects a drained node even if the lock directory is gone. It is read again only if the cluster state leaves doubt. */
+async function findDrainHolder(localShell: HostShell, { lock }: ClusterState, run: string): Promise<string | undefined> {
+  if (lock.known && findForeignDrainLock(lock.value, run) === undefined) return undefined;
+  const holder = findForeignDrainLock(await runQuery(localShell, clusterLockHolderQuery), run);
+  return holder && formatLockHolder(holder);
+}
+
+async function tryAcquire(localShell: HostShell, clock: Clock, run: string): Promise<string | undefined> {
   if ((await takeFolder(localShell)) === 'taken') return undefined;
   const holder = await waitForHolderName(localShell, clock);
+  // Nothing refreshes the lock while a node is drained for manual maintenance, so its age says nothing.
+  const drain = findForeignDrainLock(holder, run);
+  if (drain !== undefined) return formatLockHolder(drain);
   // An earlier process on this node may have left the lock behind, possibly without a holder name. Refreshing the lock tests for this
   // safely, because pmxcfs accepts a refresh only from the node that created the lock directory. Without quorum the refresh fails and is
   // retried.
@@ -134,8 +146,6 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
     await takeFolder(localShell);
     return undefined;
   }
-  // Nothing refreshes the lock while a node is drained for manual maintenance, so its age says nothing.
-  if (holder !== 'free' && holder.manualNode !== undefined) return formatLockHolder(holder);
   await expireStaleClusterLock(localShell);
   await clock.sleep(expiryDelayMs);
   if ((await takeFolder(localShell)) === 'taken') return undefined;

@@ -46,9 +46,12 @@ import { retryTransientErrors } from '../steps/waiting.ts';
 import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
 import { readAndClearUndrainRequest, withUndrainAdvice } from './undrain-request.ts';
+import { releaseLockOfEndedDrain } from './lost-drain.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
+
+const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
 
 /**
  * Starts a new run, or resumes the unfinished one if there is one.
@@ -161,6 +164,7 @@ function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages, ma
 
 async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { store, clock, shell } = runtime.ports;
+  await releaseLockOfEndedDrain(runtime);
   const decision = await waitUntilRunMayStart(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
   const { run, snapshot: initialState, findings } = decision;
@@ -200,8 +204,34 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
     await writeResumeMarker(store, run);
     await clearLastStartAttempt(store);
     await deleteOldRuns(store, { keep: runtime.config.keep_runs, beforeMs: clock.now() - runtime.config.keep_days * 86_400_000 });
-    return executeRun(runtime, options, journal, initialState, lockResult.lock, 'beginning');
+    const interruption = await markLockAsDrain(runtime, options.stop, journal, initialState);
+    return interruption ?? executeRun(runtime, options, journal, initialState, lockResult.lock, 'beginning');
   });
+}
+
+/**
+ * Names the drained node in the cluster lock, which keeps the lock from ever becoming stale. This comes after the first journal entry,
+ * because a process that died before that entry would leave a lock that looks like a drain whose journal is lost.
+ *
+ * @returns The outcome if the run cannot go on.
+ */
+async function markLockAsDrain(
+  runtime: Runtime,
+  stop: AbortSignal,
+  journal: Journal,
+  cluster: ClusterState,
+): Promise<RunOutcome | undefined> {
+  if (journal.state.manualNode === undefined) return undefined;
+  try {
+    const next = 'check the quorum with pvecm status, then: proxroll resume';
+    const result = await acquireClusterLock(runtime, cluster, journal.state, { ...briefLockWait, stop, next });
+    return result.kind === 'busy' ? result : undefined;
+  } catch (error) {
+    if (!(error instanceof PauseError)) throw error;
+    await journal.record({ type: 'run.paused', code: error.code, ...error.reason });
+    await removeResumeMarker(runtime.ports.store);
+    return { kind: 'paused', state: journal.state };
+  }
 }
 
 /**
@@ -307,7 +337,7 @@ async function acquireLockForNewRun(
 ): Promise<ClusterLockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
     const next = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
-    return await acquireClusterLock(runtime, initialState, run, { timeoutMs: 60_000, stop, next, onLongWait: () => Promise.resolve() });
+    return await acquireClusterLock(runtime, initialState, { run }, { ...briefLockWait, stop, next });
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     return { kind: 'blocked', findings: [{ check: 'quorum', severity: 'blocker', subject: 'cluster', ...error.reason }] };
@@ -327,7 +357,7 @@ async function waitForClusterAndLock(
   retryCommand: 'proxroll resume' | 'proxroll cancel',
 ): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
   const { deadlines } = runtime.config;
-  const { node, run } = journal.state;
+  const { node } = journal.state;
   const wait = {
     clock: runtime.ports.clock,
     timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
@@ -341,5 +371,5 @@ async function waitForClusterAndLock(
     () => runtime.stages.nodes.discover(runtime),
   );
   const next = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
-  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, run, { ...wait, next }) };
+  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, next }) };
 }

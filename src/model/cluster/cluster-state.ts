@@ -180,7 +180,7 @@ export interface ClusterLockHolder {
   readonly run: string;
   readonly bootId: string;
   readonly sinceMs: number;
-  /** The node that the run drains for manual maintenance. No other node may take over such a lock, however old it is. */
+  /** The node that the run drains for manual maintenance. No other run may take over such a lock, however old it is. */
   readonly manualNode?: string | undefined;
 }
 

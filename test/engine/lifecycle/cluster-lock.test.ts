@@ -27,7 +27,7 @@ function cluster() {
   const take = async (node: string, run: string) => {
     const runtime = runtimeOf(node);
     const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '', onLongWait: () => Promise.resolve() };
-    return acquireClusterLock(runtime, await discoverCluster(runtime), run, wait);
+    return acquireClusterLock(runtime, await discoverCluster(runtime), { run }, wait);
   };
   return { clock, world, take, runtimeOf };
 }

@@ -20,7 +20,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   lock: {
     means: 'Another run is in progress in this cluster.',
     fix: 'Run `proxroll status` on the node named in the finding. Wait for that run to finish, or cancel it with `proxroll cancel`.',
-    more: 'A run keeps renewing its cluster lock. If it stops doing so, the lock expires after two minutes.',
+    more: 'A run keeps renewing its cluster lock. If it stops doing so, the lock expires after two minutes. The lock of a drained node never expires. If the journal of that drain is lost, `proxroll undrain NODE` or `proxroll cancel` releases it.',
   },
   window: {
     means: 'No maintenance window (`windows`) is open, or the node would not finish before the window closes.',

@@ -5,6 +5,7 @@ import { buildReadFailureFinding, type PreflightCheck } from '../check-context.t
 import type { Finding } from '../../../../model/run/finding.ts';
 import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
 import type { HoldFileContents } from '../../../../model/cluster/node.ts';
+import { findForeignDrainLock, formatLostDrainAdvice } from '../../../../model/run/lost-drain.ts';
 
 /** Blocks a run outside the maintenance windows. */
 export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
@@ -25,21 +26,26 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   }
   const { node, run, sinceMs, manualNode } = lock.value;
   if (run === ownedByRun.run) return [];
-  // Only one run at a time can lock this node's state directory, and this run holds that lock. A cluster lock that names this node must
-  // therefore be a stale lock from a process that has ended.
-  if (scope.when === 'start' && ownedByRun.run !== undefined && node === cluster.ownNode) return [];
+  const what =
+    manualNode === undefined
+      ? `another run is in progress on ${node}`
+      : `${manualNode} is in manual maintenance, begun with proxroll drain on ${node}`;
+  const seen = `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`;
+  const blocker = { severity: 'blocker', subject: 'cluster', what, seen } as const;
+  if (node === cluster.ownNode) {
+    const drain = findForeignDrainLock(lock.value, ownedByRun.run);
+    if (drain !== undefined)
+      return { ...blocker, seen: `${seen}, but ${node} has no journal to continue it from`, next: formatLostDrainAdvice(drain.manualNode) };
+    // Only one run at a time can lock this node's state directory, and this run holds that lock. Any other cluster lock that names this
+    // node must therefore be a stale lock from a process that has ended.
+    if (scope.when === 'start' && ownedByRun.run !== undefined) return [];
+  }
   const wait =
     manualNode === undefined
       ? `wait for it to finish (on ${node}: proxroll status)`
       : `when the work is done, run proxroll undrain ${manualNode} on ${node}`;
   return {
-    severity: 'blocker',
-    subject: 'cluster',
-    what:
-      manualNode === undefined
-        ? `another run is in progress on ${node}`
-        : `${manualNode} is in manual maintenance, begun with proxroll drain on ${node}`,
-    seen: `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`,
+    ...blocker,
     next: `${wait}, or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
   };
 };

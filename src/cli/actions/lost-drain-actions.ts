@@ -1,0 +1,45 @@
+/**
+ * Implements the CLI actions for a drain whose journal is lost. Releasing it removes only the cluster lock. Ending HA maintenance or
+ * starting a guest needs a run, with its journal and its gates, and a guest that is stopped may have been stopped on purpose.
+ */
+import { readLostDrain, releaseLostDrainLock } from '../../engine/lifecycle/lost-drain.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { findLostDrainObstacle, listLostDrainRemains } from '../../stages/pve/checks/cluster/lost-drain.ts';
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { CommandRefusedError } from '../errors.ts';
+import { Exit } from '../exit-codes.ts';
+import type { CliActions } from '../interfaces.ts';
+import { toReadOnlyRuntime } from './plan-cluster.ts';
+
+export function createLostDrainActions(runtime: Runtime): Pick<CliActions, 'readLostDrain' | 'releaseLostDrain'> {
+  return {
+    readLostDrain: () => readLostDrain(runtime),
+    releaseLostDrain: async (drain, command) => {
+      const what = `${drain.node} stays drained`;
+      // A scheduled run that is waiting for the cluster lock would begin at once, while the administrator reads what is left to do.
+      const localLock = await runtime.ports.store.lock('run');
+      if (localLock === 'busy')
+        throw new CommandRefusedError(
+          what,
+          'proxroll.service is active',
+          'try again once it has ended: proxroll status --follow',
+          Exit.busy,
+        );
+      try {
+        const cluster = await discoverCluster(toReadOnlyRuntime(runtime));
+        const obstacle = command === 'undrain' ? findLostDrainObstacle(drain.node, cluster) : undefined;
+        if (obstacle !== undefined) throw new CommandRefusedError(obstacle.what, obstacle.seen, obstacle.next, Exit.paused);
+        if (!(await releaseLostDrainLock(runtime, drain)))
+          throw new CommandRefusedError(
+            what,
+            `${drain.host} could not remove the cluster lock from /etc/pve, which is read-only without quorum`,
+            'check pvecm status, then repeat this command',
+            Exit.paused,
+          );
+        return listLostDrainRemains(drain, cluster);
+      } finally {
+        await localLock.release();
+      }
+    },
+  };
+}
