@@ -56,9 +56,9 @@ export const proofCatalog = {
   },
   drain: {
     usage: 'DEB',
-    summary: 'drains another node and then the local one, and powers each off and on before undrain',
+    summary: 'drains another node and then the local one, and powers each off and on, and purges the package during a drain',
     variants: [['trixie']],
-    cost: { minutes: 3 },
+    cost: { minutes: 6 },
   },
   'update-commands': {
     usage: 'DEB',

@@ -1,6 +1,7 @@
 /**
  * The `drain` proof drains a node, powers it off and on, and puts it back into service. It does so first for another node and then for
- * the node that runs proxroll. Updates are pending throughout, so a run that started by mistake would install them.
+ * the node that runs proxroll. It then removes the package, and later deletes its state folder, while a node is drained.
+ * Updates are pending throughout, so a run that started by mistake would install them.
  */
 import { Exit } from '../../src/cli/exit-codes.ts';
 import type { LabRequest } from '../cli/request.ts';
@@ -19,6 +20,7 @@ import { readRunJournals } from '../verification/journal.ts';
 import { formatBootTable, formatGuestTable, formatQuorumLog, formatVerdicts, printHeading, printSection } from '../verification/report.ts';
 import { createVerdict, findMissingText, type Verdict } from '../verification/verdict.ts';
 import { verifyClusterBackInService } from './verify-cluster.ts';
+import { verifyLostStateFolder, verifyRemovalWhileDrained } from './lost-state.ts';
 
 export async function proveDrain(labRun: LabRun, { deb, seed }: LabRequest): Promise<readonly Verdict[]> {
   const fixture = await createClusterFixture({ labRun, deb, seed });
@@ -42,6 +44,7 @@ export async function proveDrain(labRun: LabRun, { deb, seed }: LabRequest): Pro
     const { phase } = await readProxrollStatus(cluster);
     verdicts.push(createVerdict(`undrain ${name} finishes the run`, phase === 'finished' ? [] : [`it is ${phase}`]));
   }
+  verdicts.push(...(await verifyRemovalWhileDrained(fixture, deb)));
 
   const evidence = await gatherEvidence(cluster, world, beganMs);
   const bootCounts = [...evidence.boots].map(([host, ids]) => `${host} ${new Set(ids).size}`).join(', ');
@@ -52,6 +55,7 @@ export async function proveDrain(labRun: LabRun, { deb, seed }: LabRequest): Pro
       evidence.changes.map(({ host, name }) => `${name} on ${host}`),
     ),
     ...(await verifyClusterBackInService(fixture, evidence, drainedPeriods)),
+    ...(await verifyLostStateFolder(fixture)),
   );
   printHeading('proof: manual maintenance');
   printSection('boots', formatBootTable(evidence));

@@ -5,6 +5,7 @@ import { LabCluster } from '../cluster/lab-cluster.ts';
 import { installProxroll, publishUpgrade } from '../operator/install.ts';
 import { getFirstNodeAddress } from '../operator/terminal.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import type { GuestSpec } from '../../sim/world/spec.ts';
 import type { World } from '../../sim/world/world.ts';
 import type { LabNode } from '../cluster/lab-cluster.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
@@ -31,15 +32,17 @@ export interface ClusterFixtureOptions {
   readonly config?: readonly string[];
   /** Whether the nodes have pending upgrades from the start. */
   readonly upgrade?: boolean;
+  /** The guests by VMID. By default every node has some. */
+  readonly guests?: Readonly<Record<number, GuestSpec>>;
 }
 
 export async function createClusterFixture(
   plan: FaultProofOptions,
-  { config, upgrade = true }: ClusterFixtureOptions = {},
+  { config, upgrade = true, guests = buildDefaultGuests(3) }: ClusterFixtureOptions = {},
 ): Promise<ClusterFixture> {
   const cluster = await LabCluster.make({ suite: 'trixie', nodes: 3, firmwareMs: 2_000 }, plan.labRun);
   await cluster.start();
-  const world = await attachSimulatedCluster(cluster, buildDefaultGuests(3));
+  const world = await attachSimulatedCluster(cluster, guests);
   const beganMs = Date.now();
   await installProxroll(cluster, { deb: plan.deb });
   if (upgrade) await publishUpgrade(cluster);

@@ -39,6 +39,11 @@ export const faultProofs: readonly FaultProof[] = [
     prove: async () => (await import('./never-returns.ts')).proveNeverReturns,
   },
   {
+    name: 'cancel',
+    title: 'the run is cancelled while it waits before a reboot',
+    prove: async () => (await import('./cancel.ts')).proveCancel,
+  },
+  {
     name: 'bad-input',
     title: 'wrong configuration, unknown host key, stopped sshd, failing package, holds and pauses',
     prove: async () => (await import('./bad-input.ts')).proveBadInput,
