@@ -22,15 +22,20 @@ interface JsonSchema {
 }
 
 export function listScenarioKeys(): ScenarioKeys {
-  const schema = z.toJSONSchema(scenarioSchema, { io: 'input', unrepresentable: 'any' }) as JsonSchema;
+  const schema = z.toJSONSchema(scenarioSchema, { io: 'input', unrepresentable: 'any' });
   const [phrases = '', steps = ''] = formatTriggerExamples().split('; the steps are ');
   return {
-    keys: [...new Set(listKeys(schema, ''))].filter((key) => key !== '').sort(),
+    keys: listJsonSchemaKeys(schema),
     triggers: [
       ...[...phrases.matchAll(/'([^']+)'/g)].flatMap((match) => match[1] ?? []),
       ...steps.split(', ').map((kind) => `pve/pve2/${kind} started`),
     ],
   };
+}
+
+/** Lists the keys and fixed values of a JSON Schema in the notation of `ScenarioKeys`. */
+export function listJsonSchemaKeys(schema: object): readonly string[] {
+  return [...new Set(listKeys(schema, ''))].filter((key) => key !== '').sort();
 }
 
 function listKeys(schema: JsonSchema, path: string): readonly string[] {

@@ -108,9 +108,17 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
     files[`/usr/local/sbin/${name}`] = `#!/bin/sh\n${stream.pick(['true', 'sleep 20', 'sleep 600 &', 'sleep 780', once(75), once(1)])}\n`;
     return `/usr/local/sbin/${name}`;
   };
+  const drawLimits = (scope: string): object => ({
+    ...(stream.chance(0.3) ? { timeout_minutes: 20, retry_minutes: 5 } : {}),
+    ...(scope === 'nodes' && stream.chance(0.3) ? { only: [stream.pick(Object.keys(world.nodes))] } : {}),
+    ...(scope === 'guests' && stream.chance(0.3) ? { tags: ['odd', 'patch'] } : {}),
+  });
   const scopes = stream.shuffled(['run', 'nodes', 'guests', 'machines']).slice(0, 1 + stream.int(4));
   const hooks = Object.fromEntries(
-    scopes.map((scope) => [scope, { for: scope, before: drawProgram(`before-${scope}`), after: drawProgram(`after-${scope}`) }]),
+    scopes.map((scope) => [
+      scope,
+      { for: scope, before: drawProgram(`before-${scope}`), after: drawProgram(`after-${scope}`), ...drawLimits(scope) },
+    ]),
   );
   const own = world.nodes[ownNode];
   return { world: { ...world, nodes: { ...world.nodes, [ownNode]: { ...own, files: { ...own?.files, ...files } } } }, hooks };

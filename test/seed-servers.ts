@@ -69,7 +69,9 @@ export function drawClientWork(stream: RandomStream, what: Pick<ClientWorkSpec, 
 
 /** Servers are containers and HA guests more often than other guests, because those are restarted in more ways. */
 function pickServers(drawn: SeedWorld, stream: RandomStream, count: number): readonly GuestEntry[] {
-  const candidates = listRunningGuests(drawn).filter(([, { inside }]) => inside?.product === undefined);
+  const candidates = listRunningGuests(drawn).filter(
+    ([, { inside, tags = [] }]) => inside?.product === undefined && tags.every((tag) => tag === 'odd'),
+  );
   const mayUseHa = Object.keys(drawn.world.nodes).length > 2;
   return stream
     .shuffled(candidates)

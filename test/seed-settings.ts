@@ -110,7 +110,7 @@ const settings: Readonly<Record<string, Setting>> = {
     suits: ({ world }) => Object.keys(world.nodes).length > 1,
     set: (drawn, stream) => {
       // Guests that HA manages support neither the `restart` nor the `leave` policy.
-      const odd = stream.pick(['shutdown', 'restart', 'leave', 'migrate', 'migrate-with-disks']);
+      const odd = stream.pick(['shutdown', 'restart', 'leave', 'migrate', 'migrate-with-disks', 'block']);
       const tagged = withGuests(drawn, (guest) =>
         stream.chance(0.3) && (guest.ha === undefined || odd === 'shutdown' || odd === 'migrate') ? { ...guest, tags: ['odd'] } : guest,
       );
@@ -152,6 +152,19 @@ const settings: Readonly<Record<string, Setting>> = {
         Object.entries(guests.patch).map(([vmid, named]) => [vmid, { ...named, snapshot: stream.pick([true, true, true, 'keep']) }]),
       );
       return withConfig(broken, { guests: { ...guests, patch } });
+    },
+  },
+  'guests selected by tag': {
+    chance: 0.3,
+    suits: ({ config }) => Object.keys(getPatchedGuests(config)).length > 0,
+    set: (drawn, stream) => {
+      const tagged = withGuests(drawn, (guest) =>
+        guest.inside === undefined ? guest : { ...guest, tags: [...(guest.tags ?? []), stream.pick(['patch', 'patch', 'frozen'])] },
+      );
+      const selection = stream.pick([{ patch_all: true }, { patch_tags: ['patch'] }]);
+      return withConfig(tagged, {
+        guests: { ...(drawn.config['guests'] as object), patch: {}, ...selection, never_patch_tags: ['frozen'] },
+      });
     },
   },
   machines: {

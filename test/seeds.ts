@@ -2,12 +2,14 @@
  * `npm run seeds -- COUNT [--from N]` runs COUNT seeds on all cores, starting at N.
  * `npm run seeds -- --only N` runs one seed and prints its log.
  * `npm run seeds -- --only N --save FILE` saves it as a scenario, which `proxroll rehearse --scenario FILE` replays.
+ * `--reach` also lists the config keys, operator actions, step kinds and pause codes that none of the seeds reached.
  * `--share I/N` runs only every Nth seed, in this process.
  */
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { runSeed, serializeSeedAsScenario } from './seed-runs.ts';
 import { runInParallelProcesses, isInWorkShare, parseWorkShare } from './work-shares.ts';
+import { formatReachReport, listReached, type Reach } from './seed-reach.ts';
 import { formatSeedResult } from './seed-report.ts';
 import { formatScenarioEnding } from './sweep-scenarios.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
@@ -15,7 +17,7 @@ import { runIfEntryPoint, ToolUsageError, parseToolArgs } from './tool-cli.ts';
 import type { WorkShare } from './work-shares.ts';
 
 const usage =
-  'usage: npm run seeds -- COUNT [--from N] [--share I/N], or npm run seeds -- --only N [--save FILE]; seeds and shares count from 1\n';
+  'usage: npm run seeds -- COUNT [--from N] [--share I/N] [--reach], or npm run seeds -- --only N [--save FILE]; seeds and shares count from 1\n';
 
 interface SeedOptions {
   readonly from: number;
@@ -24,6 +26,7 @@ interface SeedOptions {
   readonly isOne: boolean;
   /** The scenario file to save the seed to. */
   readonly save: string | undefined;
+  readonly reportsReach: boolean;
   readonly share: WorkShare;
   /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
@@ -33,6 +36,7 @@ interface SeedOptions {
 interface SeedOutcome {
   readonly end: string;
   readonly wrong: boolean;
+  readonly reach?: Reach;
 }
 
 function parseOptions(args: readonly string[]): SeedOptions {
@@ -45,6 +49,7 @@ function parseOptions(args: readonly string[]): SeedOptions {
         only: { type: 'string' },
         save: { type: 'string' },
         share: { type: 'string' },
+        reach: { type: 'boolean', default: false },
       },
     },
     usage,
@@ -59,7 +64,7 @@ function parseOptions(args: readonly string[]): SeedOptions {
     (values.save !== undefined && !isOne)
   )
     throw new ToolUsageError(usage);
-  return { from, count, isOne, save: values.save, share, isShare: values.share !== undefined };
+  return { from, count, isOne, save: values.save, reportsReach: values.reach, share, isShare: values.share !== undefined };
 }
 
 export async function runSeedsCli(args: readonly string[]): Promise<0 | 1> {
@@ -87,7 +92,9 @@ async function runAndSummarize(options: SeedOptions, args: readonly string[]): P
   const endings = new Map<string, number>();
   let failed = 0;
   let runs = 0;
-  const add = ({ end, wrong }: SeedOutcome): void => {
+  const reached: Reach[] = [];
+  const add = ({ end, wrong, reach }: SeedOutcome): void => {
+    if (reach !== undefined) reached.push(reach);
     runs++;
     endings.set(end, (endings.get(end) ?? 0) + 1);
     if (wrong) failed++;
@@ -96,20 +103,25 @@ async function runAndSummarize(options: SeedOptions, args: readonly string[]): P
   if (shares > 1) await runInParallelProcesses(import.meta.url, args, shares, add);
   else await runSeeds(options, add);
   const seconds = (performance.now() - startedMs) / 1000;
+  if (options.reportsReach) process.stdout.write(formatReachReport(reached));
   for (const [end, times] of [...endings].sort((a, b) => b[1] - a[1])) process.stdout.write(`${`${times}`.padStart(7)} times ${end}\n`);
   process.stdout.write(`${runs} seeds, ${failed} wrong, ${seconds.toFixed(1)} s, ${(runs / seconds).toFixed(1)} a second\n`);
   return failed === 0;
 }
 
 /** Runs the seeds of this share, prints the failures, and passes each outcome to `report`. */
-async function runSeeds({ from, count, share, isOne }: SeedOptions, report: (part: SeedOutcome) => unknown): Promise<void> {
+async function runSeeds({ from, count, share, isOne, reportsReach }: SeedOptions, report: (part: SeedOutcome) => unknown): Promise<void> {
   for (let seed = from; seed < from + count; seed++) {
     if (!isInWorkShare(seed - from, share)) continue;
     const result = await runSeed(seed, runProxrollAgent);
     const wrong = result.wrong.length > 0;
     if (isOne) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
     if (wrong || isOne) process.stdout.write(`${formatSeedResult(result)}\n`);
-    report({ end: formatScenarioEnding(result.rehearsal.ending), wrong });
+    report({
+      end: formatScenarioEnding(result.rehearsal.ending),
+      wrong,
+      ...(reportsReach ? { reach: listReached(result.rehearsal) } : {}),
+    });
   }
 }
 

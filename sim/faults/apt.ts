@@ -93,11 +93,13 @@ export const aptFaults = {
   }),
   refreshed: (node: string): Fault => ({
     title: `a person on ${node}: apt-get update`,
+    operatorAction: 'refreshes-lists',
     inject: ({ world }) => refreshPackageLists(world.node(node).apt),
   }),
   /** An operator runs `dpkg --configure -a` successfully. */
   mended: (node: string): Fault => ({
     title: `dpkg is mended on ${node} by hand`,
+    operatorAction: 'mends-dpkg',
     inject: ({ world }) => {
       const { apt } = world.node(node);
       apt.failing.clear();
@@ -106,6 +108,7 @@ export const aptFaults = {
   }),
   upgraded: (node: string): Fault => ({
     title: `a person on ${node}: dpkg --configure -a; apt-get dist-upgrade`,
+    operatorAction: 'upgrades',
     inject: ({ world }) => {
       const { apt } = world.node(node);
       apt.failing.clear();

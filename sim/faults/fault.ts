@@ -12,6 +12,8 @@ export interface Fault {
   readonly title: string;
   /** The effect as structured data, for invariants that need it. */
   readonly effect?: FaultEffect;
+  /** If an operator does this, the value of `person` that stands for it in a scenario. */
+  readonly operatorAction?: string;
   readonly inject: (context: FaultContext) => void;
 }
 
@@ -35,10 +37,18 @@ export interface FaultContext {
   readonly person: (action: OperatorAction) => void;
   /** Returns true between the first and the last event of a run, as `proxroll status` would show it. */
   readonly hasUnfinishedRun: () => boolean;
+  /** Collects the names of the operator's actions. */
+  readonly operatorActions?: Set<string>;
 }
 
 export function injectFault(context: FaultContext, fault: Fault): void {
   context.world.replayer = undefined;
   context.world.log.record({ type: 'fault', text: fault.title, ...(fault.effect === undefined ? {} : { effect: fault.effect }) });
+  injectFaultUnlogged(context, fault);
+}
+
+/** The simulated operator's repairs are not logged as faults. */
+export function injectFaultUnlogged(context: FaultContext, fault: Fault): void {
+  if (fault.operatorAction !== undefined) context.operatorActions?.add(fault.operatorAction);
   fault.inject(context);
 }

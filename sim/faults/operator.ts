@@ -11,6 +11,7 @@ import { faultVmidSchema, defineFaultSyntax } from './syntax.ts';
 export const operatorFaults = {
   startsBackup: (vmid: number, takesMs: number): Fault => ({
     title: `a backup of guest ${vmid} starts`,
+    operatorAction: 'starts-backup',
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       const task = world.tasks.start(world.node(guest.node), 'vzdump', `${vmid}`);
@@ -25,6 +26,7 @@ export const operatorFaults = {
   }),
   startsServerTask: (name: string, type: string, takesMs: number): Fault => ({
     title: `the backup server on ${name} begins a ${type}`,
+    operatorAction: 'starts-server-task',
     inject: ({ world }) => {
       const node = world.node(name);
       const id = type === 'backup' ? 'tank:vm/105' : 'tank';
@@ -38,15 +40,18 @@ export const operatorFaults = {
   /** Unlike `startsServerTask`, this fails if the server is down or its datastore is offline. */
   startsClientBackup: (server: string, takesMs: number): Fault => ({
     title: `a client starts a backup to ${server}`,
+    operatorAction: 'starts-server-task',
     inject: ({ world }) => startClientWork(world, world.node(server), [{ task: 'backup', of: 'tank:host/laptop', forMs: takesMs }]),
   }),
   stopsNode: (node: string): Fault => ({
     title: `${node} is shut down by hand`,
+    operatorAction: 'stops-node',
     effect: { kind: 'shuts-down', node },
     inject: ({ world }) => world.boot.reboot(world.node(node), 'poweroff'),
   }),
   stopsGuest: (vmid: number): Fault => ({
     title: `guest ${vmid} is shut down by hand`,
+    operatorAction: 'stops-guest',
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       requestHaStop(guest, world);
@@ -55,6 +60,7 @@ export const operatorFaults = {
   }),
   killsGuest: (vmid: number): Fault => ({
     title: `guest ${vmid} is stopped hard by hand`,
+    operatorAction: 'kills-guest',
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       requestHaStop(guest, world);
@@ -64,6 +70,7 @@ export const operatorFaults = {
   startsGuest: (vmid: number): Fault => ({
     title: `guest ${vmid} is started by hand`,
     effect: { kind: 'starts-guest', vmid },
+    operatorAction: 'starts-guest',
     inject: ({ world }) => {
       const guest = world.guest(vmid);
       // Nobody can start a guest on a node that is down.
@@ -74,21 +81,25 @@ export const operatorFaults = {
   }),
   holdsNode: (node: string, why: string): Fault => ({
     title: `a person holds ${node}: ${why}`,
+    operatorAction: 'holds',
     effect: { kind: 'holds', node },
     inject: ({ world }) => void world.node(node).files.set('/etc/proxroll/hold', `${why}\n`),
   }),
   releasesNode: (node: string): Fault => ({
     title: `a person lets ${node} go`,
+    operatorAction: 'lets-go',
     effect: { kind: 'lets-go', node },
     inject: ({ world }) => void world.node(node).files.delete('/etc/proxroll/hold'),
   }),
   putsIntoMaintenance: (node: string): Fault => ({
     title: `a person puts ${node} into HA maintenance`,
+    operatorAction: 'puts-into-maintenance',
     effect: { kind: 'puts-into-maintenance', node },
     inject: ({ world }) => world.ha.queueCommand({ kind: 'maintenance', node, on: true, atMs: world.timers.now() }),
   }),
   setsCrs: (crs: string): Fault => ({
     title: `a person sets crs to ${crs}`,
+    operatorAction: 'sets-crs',
     effect: { kind: 'sets-crs', crs },
     inject: ({ world }) => world.setCrs(crs),
   }),

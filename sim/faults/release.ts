@@ -7,6 +7,7 @@ import { defineFaultSyntax, faultVmidSchema } from './syntax.ts';
 export const releaseFaults = {
   upgradesNode: (node: string, reboots: boolean): Fault => ({
     title: `a person upgrades ${node} to Proxmox VE 9${reboots ? ' and reboots it' : ''}`,
+    operatorAction: 'upgrades-release',
     effect: { kind: 'upgrades-release', node, reboots },
     inject: ({ world }) => {
       upgradeNodeToPve9(world, world.node(node));
@@ -15,6 +16,7 @@ export const releaseFaults = {
   }),
   suspendsHa: (vmid: number): Fault => ({
     title: `a person sets the HA state of guest ${vmid} to ignored`,
+    operatorAction: 'suspends-ha',
     inject: ({ world }) => {
       const service = world.ha.services.find(world.guest(vmid).sid);
       if (service !== undefined) world.ha.services.request(service, 'ignored');

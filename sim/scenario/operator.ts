@@ -1,5 +1,5 @@
 /** A simulated operator, who reads why a run paused and follows the advice before resuming it. */
-import type { FaultContext } from '../faults/fault.ts';
+import { injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import { releaseFaults } from '../faults/release.ts';
 import type { SimGuest } from '../guests/guest.ts';
@@ -79,10 +79,10 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   for (const guest of world.guests.all) {
     const node = world.node(guest.node);
     // The operator keeps the HA manager from moving a guest back to an older release.
-    if (code === 'undrain.not-ready' && isNamedInEnding(guest, ending)) releaseFaults.suspendsHa(guest.vmid).inject(context);
+    if (code === 'undrain.not-ready' && isNamedInEnding(guest, ending)) injectFaultUnlogged(context, releaseFaults.suspendsHa(guest.vmid));
     // The operator forcibly stops a guest that ignores its shutdown if the pause names it.
     if (code === 'drain.refused' && (guest.shutdownMs === 'never' || guest.hangs) && guest.up && isNamedInEnding(guest, ending))
-      operatorFaults.killsGuest(guest.vmid).inject(context);
+      injectFaultUnlogged(context, operatorFaults.killsGuest(guest.vmid));
     // The HA manager cannot move a container that does not shut down, so the operator fixes the container.
     if (code === 'drain.deadline' && guest.kind === 'lxc' && world.ha.manages(guest) && guest.shutdownMs === 'never')
       guest.shutdownMs = undefined;

@@ -72,6 +72,8 @@ export interface ScenarioResult {
   readonly unfiredTriggers: readonly string[];
   readonly world: World;
   readonly history: RunHistory;
+  /** What operators did, as values of `person` in a scenario. */
+  readonly operatorActions: readonly string[];
   /** The number of journal entries when the operator cancelled the last run. It is `undefined` if they did not. */
   readonly cancelledAt: number | undefined;
   readonly calls: number;
@@ -141,7 +143,9 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     waiting = undefined;
     agent.start();
   };
+  const operatorActions = new Set<string>();
   const person = (action: OperatorAction): void => {
+    operatorActions.add(action.kind);
     const handover = handovers.at(-1);
     const endsMaintenance = action.kind === 'undrains' ? action.node === handover?.node : ['abandons', 'stops'].includes(action.kind);
     if (handover !== undefined && endsMaintenance) handover.endRequestedAt ??= journal.length;
@@ -336,7 +340,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     });
     other.start();
   };
-  const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person, hasUnfinishedRun };
+  const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person, hasUnfinishedRun, operatorActions };
   hooks.push(...(options.hooks ?? []).map((hook) => hook(context)), calls);
   /** These actions have been triggered, but their delay has not passed yet. */
   const delayed = new Set<ScenarioAction>();
@@ -426,6 +430,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     unfiredTriggers,
     world,
     history,
+    operatorActions: [...operatorActions],
     cancelledAt: cancellation?.journalLength,
     calls: agent.calls,
     writes: agent.disk.writes,

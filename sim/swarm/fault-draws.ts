@@ -165,6 +165,31 @@ const eventFaultDraws: Readonly<Record<string, FaultDraw>> = {
   pause: ({ agent }, stream) =>
     agent.alive ? immediately(operatorFaults.acts({ kind: stream.pick(['pauses', 'pauses', 'pauses-after-node'] as const) })) : [],
   timer: ({ hasUnfinishedRun }) => (hasUnfinishedRun() ? immediately(operatorFaults.acts({ kind: 'lets-timer-start' })) : []),
+  'second run': (context, stream) => {
+    const { world, agent, hasUnfinishedRun } = context;
+    const node = pickNode(context, stream);
+    const isPossible = agent.alive && hasUnfinishedRun() && node !== agent.ownNode && world.node(node).alive;
+    return isPossible ? immediately(operatorFaults.acts({ kind: 'starts-another', node })) : [];
+  },
+  'guest started': ({ world }, stream) => {
+    const guests = world.guests.all.filter(
+      ({ up, meantToRun, lock, spec }) => !up && !meantToRun && lock === undefined && spec.ha === undefined,
+    );
+    return guests.length === 0 ? [] : immediately(operatorFaults.startsGuest(stream.pick(guests).vmid));
+  },
+  'guest stopped': ({ world }, stream) => {
+    // The run would rightly refuse to continue without a server that the configuration names or that other guests need.
+    const guests = world.guests.all.filter(
+      ({ vmid, up, lock, inside, spec }) =>
+        up &&
+        lock === undefined &&
+        inside === undefined &&
+        spec.ha === undefined &&
+        world.storages.all.every(({ servedBy }) => servedBy !== vmid),
+    );
+    return guests.length === 0 ? [] : immediately(operatorFaults.stopsGuest(stream.pick(guests).vmid));
+  },
+  'lists refreshed': (context, stream) => immediately(aptFaults.refreshed(pickNode(context, stream))),
   'long backup': ({ world }, stream, activeNode) => {
     const guests = world.guests.all.filter(({ node, up, lock }) => up && lock === undefined && node === (activeNode ?? node));
     return guests.length === 0 ? [] : immediately(operatorFaults.startsBackup(stream.pick(guests).vmid, pickDurationMs(stream, 45)));
