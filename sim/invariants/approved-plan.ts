@@ -1,5 +1,5 @@
 /** Compares what happened in the world with the plan that an operator confirmed or approved, in every window of the run. */
-import type { NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
 import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
@@ -30,6 +30,14 @@ function wasResumedByTimer({ journal, processes }: RunHistory, atMs: number): bo
   return processes.filter((process) => process.atMs <= (resumed?.atMs ?? atMs)).at(-1)?.isStartedByTimer === true;
 }
 
+/** Returns whether an operator has passed `--accept` for a difference from the plan whose description contains all the phrases. */
+function wasAccepted({ journal, processes }: RunHistory, atMs: number, ...phrases: readonly string[]): boolean {
+  const ids = processes.flatMap((process) => (process.atMs <= atMs ? (process.accept ?? []) : []));
+  return journal
+    .flatMap(({ event }) => (event.type === 'run.paused' && event.code === 'plan.moved' ? (event.acceptable ?? []) : []))
+    .some(({ id, what }) => ids.includes(id) && phrases.every((phrase) => what.includes(phrase)));
+}
+
 /** Finds a package or a reboot that the plan lacks. `moved_packages: go-on` accepts other packages, and with them their reboots. */
 export function findUnapprovedChange(history: RunHistory): string | undefined {
   const { facts, world } = history;
@@ -41,12 +49,17 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
       .flatMap(({ tracks: nodes, machines = [] }) => [...nodes, ...machines])
       .filter(({ node }) => node === command.machine);
     const plansReboot = tracks.some((track) => 'lateRestart' in track || track.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind)));
-    if (tracks.length === 0 || (command.action === 'reboot' && !plansReboot))
+    const isAccepted = (phrase: string): boolean => wasAccepted(history, command.atMs, `${command.machine}: `, phrase);
+    const isAdded = isAccepted('is patched too');
+    if (!isAdded && (tracks.length === 0 || (command.action === 'reboot' && !plansReboot && !isAccepted('is rebooted'))))
       return `${describeCommand(command)}, which the approved plan does not contain`;
     if (command.action !== 'upgrade') continue;
     const planned = tracks.flatMap(({ set }) => set?.changes ?? []);
     const extra = listPackagesChangedBy(command, facts).find(
-      ({ name, to }) => to !== undefined && !planned.some((change) => change.name === name && withoutEpoch(change.to) === withoutEpoch(to)),
+      ({ name, to }) =>
+        to !== undefined &&
+        !isAccepted(`${name}=${to}`) &&
+        !planned.some((change) => change.name === name && withoutEpoch(change.to) === withoutEpoch(to)),
     );
     if (extra !== undefined) return `${extra.name} ${extra.to ?? ''} was installed on ${command.machine}, but is not in the approved plan`;
   }
@@ -62,7 +75,8 @@ function withoutEpoch(version: string): string {
 export function checkStoppedGuestsPlanned(history: RunHistory): string | undefined {
   for (const { vmid, atMs, what } of [...listGuestStopCommands(history), ...listIndirectGuestStops(history)]) {
     const plans = findBindingPlans(history, atMs);
-    if (plans?.every((plan) => !listNamedGuests(plan).includes(vmid)) === true) return `${what}, but the approved plan does not name it`;
+    if (plans === undefined || plans.some((plan) => listNamedGuests(plan).includes(vmid))) continue;
+    if (!wasAccepted(history, atMs, ` ${vmid} (`)) return `${what}, but the approved plan does not name it`;
   }
   return undefined;
 }
@@ -105,17 +119,10 @@ function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: str
   return isGuestArrival(event, vmid, node) || getFaultEffect(event, 'moves-guest')?.vmid === vmid;
 }
 
-/** Plans of 0.4.0 and earlier have no `disrupts`. */
-type NodePlanWithDisruptions = NodePlan & { readonly disrupts?: readonly { readonly vmid: number }[] };
-
 function listNamedGuests({ tracks, machines = [] }: Plan): readonly number[] {
   return [
-    ...tracks.flatMap(({ guests, out = [], back = [], disrupts = [] }: NodePlanWithDisruptions) => [
-      ...guests,
-      ...out,
-      ...back,
-      ...disrupts,
-    ]),
+    ...tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]),
+    ...[...tracks, ...machines].flatMap(({ disrupts = [] }) => disrupts),
     ...machines.flatMap(({ steps }) =>
       steps.flatMap(({ guest, dependants = [] }) => [...(guest === undefined ? [] : [guest]), ...dependants]),
     ),

@@ -39,6 +39,8 @@ export interface AgentProcessStart {
   readonly atMs: number;
   /** True if the timer started the process although a run may have been unfinished. */
   readonly isStartedByTimer: boolean;
+  /** The ids that the operator passed with `--accept`. */
+  readonly accept?: readonly string[] | undefined;
   /** The configuration file as the process read it. */
   readonly config: Readonly<Record<string, unknown>>;
 }

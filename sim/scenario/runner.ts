@@ -211,7 +211,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (settled !== undefined) return settled;
       stop = new AbortController();
       away = false;
-      processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, config });
+      processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config });
       const { only, approved, trigger, drain } = scenario;
       const processContext: AgentProcessContext = {
         config,
