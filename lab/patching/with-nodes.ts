@@ -74,6 +74,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
   const paused = await readProxrollStatus(cluster);
   const done = (await readLatestJournalEntries(ownNode)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
   const mailSteps = done.filter((step) => step.startsWith('guests/vm 130 (mail)/'));
+  const mailBoots = setup.systems.get(130)?.boots ?? 0;
 
   // Until the version is raised for a release, only a suffix tells the two packages apart in the journal.
   const current = await buildNewerProxrollPackage(cluster, deb);
@@ -90,7 +91,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
     ]),
     createVerdict(
       'the previous release paused between the upgrade and the restart of a guest',
-      mailSteps.at(-1)?.endsWith('/upgrade') === true ? [] : [`done: ${mailSteps.join(', ')}`],
+      mailSteps.some((step) => step.endsWith('/upgrade')) && mailBoots === 1 ? [] : [`${mailBoots} boots; done: ${mailSteps.join(', ')}`],
     ),
     createVerdict('this package continued the same run', [
       ...(runs.length === 1 && runs[0] === paused.run ? [] : [`runs: ${runs.join(', ')}`]),
