@@ -58,7 +58,7 @@ export const proofCatalog = {
     usage: 'DEB',
     summary: 'drains another node and then the local one, and powers each off and on, and purges the package during a drain',
     variants: [['trixie']],
-    cost: { minutes: 6 },
+    cost: { minutes: 8 },
   },
   'update-commands': {
     usage: 'DEB',

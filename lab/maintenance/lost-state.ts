@@ -60,11 +60,16 @@ export async function verifyLostStateFolder(fixture: ClusterFixture): Promise<re
     ...(await readRunJournals(carrier)).map(({ run }) => `run ${run}`),
     ...(await readPackageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`),
   ];
-  const release = await runAndCollect(fixture, 'proxroll undrain pve2', Exit.incomplete, [/is released/, /which guests the drain moved/]);
+  const refusal = await runAndCollect(fixture, 'proxroll undrain pve2', Exit.paused, [/--accept\s+pve2\/lost-journal/]);
+  const release = await runAndCollect(fixture, 'proxroll undrain pve2 --accept pve2/lost-journal', Exit.incomplete, [
+    /is released/,
+    /which guests the drain moved/,
+  ]);
   return [
     createVerdict('without its state folder, check still advises undrain', check),
     createVerdict('without its state folder, the timer starts nothing', started),
-    createVerdict('undrain releases the node and says what it cannot know', release),
+    createVerdict('undrain refuses, because it cannot verify the node', refusal),
+    createVerdict('with --accept, it releases the node and says what it cannot know', release),
     createVerdict('a run could start again', await runAndCollect(fixture, 'proxroll check', Exit.ok, [])),
   ];
 }

@@ -261,9 +261,9 @@ export interface CliActions {
   /**
    * Removes the cluster lock of such a drain, and changes nothing else.
    *
-   * @throws CommandRefusedError if the lock cannot be removed, or if `undrain` finds the work on the node unfinished.
+   * @throws CommandRefusedError if the lock cannot be removed, or if `undrain` finds a problem that is not accepted.
    */
-  releaseLostDrain(drain: LostDrain, command: 'undrain' | 'cancel'): Promise<LostDrainRemains>;
+  releaseLostDrain(drain: LostDrain, command: 'undrain' | 'cancel', acceptedIds: readonly string[]): Promise<LostDrainRemains>;
   /** Sends a reminder if a node is drained and none was sent today, and waits for its delivery. */
   remindOfDrainedNode(): Promise<void>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */

@@ -1,7 +1,8 @@
 /** Lets the commands report and release a drain whose journal is lost. */
 import { isRunOver } from '../engine/journal/run-state.ts';
-import type { LostDrain } from '../model/run/lost-drain.ts';
+import { listLostDrainFindings, type LostDrain } from '../model/run/lost-drain.ts';
 import { buildLostDrainReleaseJson, formatLostDrainNotice, formatLostDrainRelease } from '../report/status/lost-drain.ts';
+import { describeAcceptancesOrThrow } from './acceptances.ts';
 import { Exit } from './exit-codes.ts';
 import type { CliActions } from './interfaces.ts';
 import type { CliSession } from './session.ts';
@@ -21,13 +22,20 @@ export async function reportLostDrain(session: CliSession, actions: CliActions):
   return drain;
 }
 
+interface ReleaseOptions {
+  readonly command: 'undrain' | 'cancel';
+  readonly accept?: readonly string[] | undefined;
+  readonly json: boolean;
+}
+
 export async function releaseLostDrain(
   session: CliSession,
   actions: CliActions,
   drain: LostDrain,
-  { command, json }: { readonly command: 'undrain' | 'cancel'; readonly json: boolean },
+  { command, accept = [], json }: ReleaseOptions,
 ): Promise<void> {
-  const remains = await actions.releaseLostDrain(drain, command);
+  for (const notice of describeAcceptancesOrThrow(accept, listLostDrainFindings(drain))) session.printNotice(notice);
+  const remains = await actions.releaseLostDrain(drain, command, accept);
   if (json) session.printJson(buildLostDrainReleaseJson(drain, remains));
   else session.print(formatLostDrainRelease(drain, remains, command === 'undrain', session.textOptions().width));
   // A restored state folder may hold an older run, which the timer would now resume.

@@ -6,6 +6,7 @@ import { passHours, powerOffDrainedNode, runCommand } from './drained-program.ts
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
 
 const newKernel = '6.17.4-2-pve';
+const acceptedUndrain = 'undrain pve2 --accept pve2/lost-journal';
 const holderFile = 'priv/proxroll-holder.json';
 
 /** Without HA, nothing but the cluster lock shows that pve2 is drained. */
@@ -95,18 +96,26 @@ for (const [loss, lose] of Object.entries(losses))
     assert.match(await type(program, 'metrics'), /proxroll_node_drained\{[^}]*node="pve2"[^}]*\} 1/);
   });
 
-for (const command of ['undrain pve2', 'cancel'])
+for (const command of [acceptedUndrain, 'cancel'])
   test(`lets the timer patch the node again after ${command}`, async () => {
     const program = await createLostDrain();
-    assert.match(await type(program, command), /^6: The drain of pve2 is released.*proxroll has undone nothing/);
+    assert.match(await type(program, command), /^6: .*The drain of pve2 is released.*proxroll has undone nothing/);
     assert.deepEqual(listChanges(program), [`pve1: rm -f /etc/pve/${holderFile}`, 'pve1: rmdir /etc/pve/priv/lock/proxroll']);
     await startByTimer(program);
     assert.ok(isRebooted(program));
   });
 
+test('keeps the node drained until the administrator accepts that it cannot be verified', async () => {
+  const program = await createLostDrain();
+  assert.match(await type(program, 'undrain pve2'), /^4: .*so it stays drained.*proxroll undrain pve2 --accept pve2\/lost-journal/);
+  assert.match(await type(program, 'undrain pve2 --accept pve2/clock'), /^2: .*cannot accept pve2\/clock/);
+  await startByTimer(program);
+  assert.deepEqual(listChanges(program), []);
+});
+
 test('prints the commands for the HA maintenance and the stopped guest, and says what it cannot know', async () => {
   const program = await createLostDrain(withHa);
-  const { out } = await program.calls(['undrain', 'pve2']);
+  const { out } = await program.calls(acceptedUndrain.split(' '));
   assert.match(out, /^ {4}ha-manager crm-command node-maintenance disable pve2$/m);
   assert.match(out, /^ {4}on pve2: pct start 200$/m);
   assert.match(out, /which guests the drain moved away from pve2/);
@@ -127,14 +136,14 @@ test('prints the command that clears noout', async () => {
 
 test('takes the moved guests from the readable part of a damaged journal', async () => {
   const program = await createLostDrain({}, damageJournal);
-  assert.match(await type(program, 'undrain pve2'), /^6: .*qm migrate 101 pve2 --online 1.* mv \/var\/lib\/proxroll\/runs\/\d{8}-/);
+  assert.match(await type(program, acceptedUndrain), /^6: .*qm migrate 101 pve2 --online 1.* mv \/var\/lib\/proxroll\/runs\/\d{8}-/);
 });
 
 test('keeps a node that is off drained on undrain, and releases it unverified on cancel', async () => {
   const program = await createLostDrain(withHa);
   powerOffDrainedNode(program);
   await passHours(program, 1);
-  assert.match(await type(program, 'undrain pve2'), /^4: proxroll: pve2 does not respond, so it stays drained.*proxroll cancel/);
+  assert.match(await type(program, acceptedUndrain), /^4: .*pve2 does not respond, so it stays drained.*proxroll cancel/);
   assert.ok(program.world.pmxcfs.made.has(holderFile));
   assert.match(await type(program, 'cancel'), /^6: .*The node was not verified.*pct start 200/);
   assert.equal(program.world.pmxcfs.made.has(holderFile), false);
@@ -189,7 +198,7 @@ for (const hasLockDirectory of [true, false])
     await program.runs();
     assert.match(program.log, /manual maintenance of pve2/);
     assert.equal(isRebooted(program), false);
-    assert.match(await type(program, 'undrain pve2'), /^6: proxroll: run \S+ is unfinished too/);
+    assert.match(await type(program, acceptedUndrain), /^6: .*proxroll: run \S+ is unfinished too/);
     await program.runs();
     assert.ok(isRebooted(program));
   });
@@ -199,7 +208,7 @@ test('protects and releases a standalone node', async () => {
   const program = await createLostDrain({ world, config: 'guests.default: shutdown' }, loseStateFolder, 'pve1');
   await startByTimer(program);
   assert.deepEqual(listChanges(program), []);
-  assert.match(await type(program, 'undrain pve1'), /^6: .*on pve1: qm start 101/);
+  assert.match(await type(program, 'undrain pve1 --accept pve1/lost-journal'), /^6: .*on pve1: qm start 101/);
   assert.equal(program.world.pmxcfs.made.has(holderFile), false);
 });
 

@@ -14,7 +14,7 @@ import { toReadOnlyRuntime } from './plan-cluster.ts';
 export function createLostDrainActions(runtime: Runtime): Pick<CliActions, 'readLostDrain' | 'releaseLostDrain'> {
   return {
     readLostDrain: () => readLostDrain(runtime),
-    releaseLostDrain: async (drain, command) => {
+    releaseLostDrain: async (drain, command, acceptedIds) => {
       const what = `${drain.node} stays drained`;
       // A scheduled run that is waiting for the cluster lock would begin at once, while the administrator reads what is left to do.
       const localLock = await runtime.ports.store.lock('run');
@@ -27,7 +27,7 @@ export function createLostDrainActions(runtime: Runtime): Pick<CliActions, 'read
         );
       try {
         const cluster = await discoverCluster(toReadOnlyRuntime(runtime));
-        const obstacle = command === 'undrain' ? findLostDrainObstacle(drain.node, cluster) : undefined;
+        const obstacle = command === 'undrain' ? findLostDrainObstacle(drain, cluster, acceptedIds) : undefined;
         if (obstacle !== undefined) throw new CommandRefusedError(obstacle.what, obstacle.seen, obstacle.next, Exit.paused);
         if (!(await releaseLostDrainLock(runtime, drain)))
           throw new CommandRefusedError(

@@ -101,7 +101,7 @@ async function undrain(session: CliSession, node: string, { accept, json }: Undr
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
   const lost = await findLostDrain(session, actions);
-  if (lost?.node === node) return releaseLostDrain(session, actions, lost, { command: 'undrain', json: json === true });
+  if (lost?.node === node) return releaseLostDrain(session, actions, lost, { command: 'undrain', accept, json: json === true });
   if (lost !== undefined) throw createWrongNodeError(node, lost.node);
   const readDrainRun = async () => requireDrainRun(node, await findNewestUnfinishedRun(actions));
   const { isServiceActive, state } = await readRunToResume(session, actions, readDrainRun);

@@ -3,6 +3,7 @@
  * for example after a purge or a restore from a backup. The node is then still protected, but nothing says what the drain has changed.
  */
 import type { ClusterLockHolder } from '../cluster/cluster-state.ts';
+import type { AcceptableFinding } from './acceptance.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 
 export interface LostDrain {
@@ -45,4 +46,12 @@ export function describeLostJournal({ run, journal }: LostDrain): string {
 
 export function formatLostDrainAdvice(node: string): string {
   return `when the work on ${node} is done: proxroll undrain ${node}; to release it even if it is off: proxroll cancel`;
+}
+
+/** Returns what the administrator must accept before `undrain` may release the node, because the node cannot be verified. */
+export function listLostDrainFindings(drain: LostDrain): readonly AcceptableFinding[] {
+  const { node, journal } = drain;
+  return journal === 'ended'
+    ? []
+    : [{ id: `${node}/lost-journal`, subject: node, what: `${node} cannot be compared with its state before the drain` }];
 }

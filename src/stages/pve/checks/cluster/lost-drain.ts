@@ -6,13 +6,25 @@ import { isAwaitingReleaseReboot } from '../../../../model/cluster/pve-release.t
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { formatHaIgnoreCommands, listForbiddenHaFailbacks } from '../../../../model/guests/release-obstacles.ts';
 import { mapQueryResult, valueOrDefault } from '../../../../model/query-result.ts';
-import type { LostDrain, LostDrainRemains } from '../../../../model/run/lost-drain.ts';
+import { describeLostJournal, listLostDrainFindings, type LostDrain, type LostDrainRemains } from '../../../../model/run/lost-drain.ts';
 import type { PauseReason } from '../../../../model/run/pause.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../model/run/temporary-change.ts';
 import { findPresentCeph, listNodeOsds } from '../../discovery/node-selectors.ts';
 
-/** Returns why the work on the node is visibly unfinished. These are the checks of `undrain` that need no state from before the drain. */
-export function findLostDrainObstacle(name: string, cluster: ClusterState): PauseReason | undefined {
+/** Returns why `undrain` must not release the node. */
+export function findLostDrainObstacle(drain: LostDrain, cluster: ClusterState, acceptedIds: readonly string[]): PauseReason | undefined {
+  const unfinished = findUnfinishedWork(drain.node, cluster);
+  const finding = listLostDrainFindings(drain).find(({ id }) => !acceptedIds.includes(id));
+  if (unfinished !== undefined || finding === undefined) return unfinished;
+  return {
+    what: `${finding.what}, so it stays drained`,
+    seen: `${describeLostJournal(drain)}; the node is up, and its packages are fully installed`,
+    next: `check its services, storages and network yourself, then: proxroll undrain ${drain.node} --accept ${finding.id}`,
+  };
+}
+
+/** These are the checks of `undrain` that need no state from before the drain. */
+function findUnfinishedWork(name: string, cluster: ClusterState): PauseReason | undefined {
   const refuse = (what: string, seen: string, fix: string): PauseReason => ({
     what: `${what}, so it stays drained`,
     seen,
