@@ -47,13 +47,13 @@ export function listScenarios(): readonly string[] {
   return readdirSync(join(root, 'test/scenarios')).sort();
 }
 
-/** A file that has no test file of its own is tested through the files of its folder that use it. */
+/** A part of a gate that has no test file of its own is tested through the gates that use it. */
 function findTests(name: string): readonly string[] {
   const own = `test/${name}.test.ts`;
   if (existsSync(join(root, own))) return [own];
-  if (otherSources.includes(`src/${name}.ts`)) return [];
+  if (!name.startsWith('gates/')) return [];
   const siblings = listFiles(dirname(own), '.test.ts');
-  return siblings.length > 0 || !name.startsWith('gates/') ? siblings : listFiles('test/gates', '.test.ts');
+  return siblings.length > 0 ? siblings : listFiles('test/gates', '.test.ts');
 }
 
 function listFiles(folder: string, suffix: string): readonly string[] {
