@@ -76,6 +76,7 @@ export function track(node: string, more: Partial<NodePlan> = {}): NodePlan {
     rebootReasons: ['kernel 6.14.8-pve will be installed, 6.14.5-pve is running'],
     drained: true,
     guests: [],
+    disrupts: [],
     ...more,
   };
 }

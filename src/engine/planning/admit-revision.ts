@@ -29,7 +29,7 @@ export async function admitRevisedPlan(revised: Plan, context: RunContext, withd
   const admitted = getAdmittedPlan(context);
   const verdict = admitPlanRevision({ admitted, revised, withdrawnOn, run: context.state(), config: context.runtime.config });
   if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
-  if (computePlanDigest(revised) === computePlanDigest(admitted)) return;
+  if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return;
   for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
     await context.record({ type: 'warned', subject, what: `the available updates differ from the plan; ${what}`, next: '' });
   const added = verdict.widenings.filter((widening) => !isAboutPackages(widening)).map(formatWidening);

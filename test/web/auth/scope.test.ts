@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { MachinePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { getPlanPermissionScope, getRunPermissionScope } from '../../../src/web/auth/scope.ts';
+import { buildTestPlan } from '../../plan-builders.ts';
 import { began, plan, toRunState, track, untilPaused } from '../../report/run-fixtures.ts';
 
 const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
@@ -39,13 +40,13 @@ for (const [title, given, expected] of [
 
 const paused = toRunState(untilPaused);
 const pause = { atMs: 0, what: '', seen: '', next: '' };
-const onPve1 = { plan: { ...empty, tracks: [track('pve1', { disrupts: [] })] }, loans: [], guests: [] };
+const onPve1 = { plan: { ...empty, tracks: [track('pve1')] }, loans: [], guests: [] };
 const withGuests = (...guests: readonly number[]) => ({ nodes: ['pve1'], guests, patchedGuests: [] });
 
 for (const [title, state, expected] of [
   ['an unknown run', undefined, 'cluster'],
   ['a run without a plan', toRunState([began]), 'cluster'],
-  ['a run whose plan is from an earlier release', { ...onPve1, plan: { ...empty, tracks: [track('pve1')] } }, 'cluster'],
+  ['a run whose plan is from an earlier release', { ...onPve1, plan: buildTestPlan() }, 'cluster'],
   ['a run that has touched nothing yet', onPve1, withGuests()],
   ['a run that has moved guests beyond its plan', { ...onPve1, guests: paused.guests }, withGuests(101, 200)],
   ['a run with temporary changes', { ...onPve1, loans: paused.loans }, withGuests(101)],

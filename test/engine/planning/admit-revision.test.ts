@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseScenario } from '../../../sim/scenario/scenario.ts';
+import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
+import { admitConfiguredHooks, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../src/engine/planning/admit-revision.ts';
+import { listGuestsDisruptedBySteps } from '../../../src/engine/planning/disrupted-guests.ts';
+import type { NodePlan, Plan } from '../../../src/model/plan/plan.ts';
+import type { MachineStep, RestartCephStep, Step } from '../../../src/model/plan/step.ts';
+import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
+import { buildNodeStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../plan-builders.ts';
+import { EngineHarness } from '../harness.ts';
+
+const guests = { 120: { kind: 'lxc', name: 'dns', on: 'pve2' }, 110: { kind: 'lxc', name: 'ca', on: 'pve2' } };
+const { world } = parseScenario(
+  JSON.stringify({ intent: 'It must run', world: 'three-nodes', due: ['pve2'], guests, expect: { run: 'finished' } }),
+  'scenario.yaml',
+);
+const bound = { approved: 'e1ff2239af0f' };
+const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
+const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
+const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
+const shutDownDb = { guests: { by_vmid: { 102: 'shutdown' } } };
+const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ tracks: [buildTestNodePlan(changes)] });
+const withRemoval = { set: buildPackageSet({ removals: ['libold1'] }) };
+
+async function createRun(plan: Plan, began: object = {}, config: object = {}): Promise<EngineHarness> {
+  const harness = await EngineHarness.create({ world, began, config });
+  await harness.record({ type: 'plan.made', plan });
+  harness.events.length = 0;
+  return harness;
+}
+
+test('the plan of a node lists the guests that it restarts or stops, by VMID', async () => {
+  const harness = await EngineHarness.create({ world, config: shutDownDb });
+  const { tracks } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
+  assert.deepEqual(tracks[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
+});
+
+test('a patched guest does not count among the guests that its own steps disrupt', async () => {
+  const { context, runtime } = await EngineHarness.create({ world });
+  const [guest, dependant] = [dns, ca].map((found) => ({ ...found, kind: 'lxc' as const }));
+  const step = { id: 'id', kind: 'machines:restart', node: dns.title, why: '', awaited: '', guest, dependants: [dependant] } as MachineStep;
+  assert.deepEqual(listGuestsDisruptedBySteps([step], node(), context.getClusterState(), runtime.config), [ca]);
+});
+
+test('a run without a plan has nothing to revise', async () => {
+  const { context } = await EngineHarness.create();
+  assert.throws(() => getAdmittedPlan(context), /the run has no plan yet/);
+});
+
+test('journals a revision only if it differs from the plan', async () => {
+  const harness = await createRun(node(), bound);
+  await harness.drive(admitRevisedPlan(node(), harness.context));
+  const smaller = node({ set: buildPackageSet({ changes: [] }) });
+  await harness.drive(admitRevisedPlan(smaller, harness.context));
+  assert.deepEqual(harness.events, [{ type: 'plan.revised', plan: smaller, added: [] }]);
+  assert.deepEqual(harness.context.state().plan, smaller);
+});
+
+test('warns of other packages, and journals everything else that a revision adds', async () => {
+  const harness = await createRun(node(), {}, { moved_packages: 'go-on' });
+  const revised = node({ ...withRemoval, disrupts: [dns] });
+  await harness.drive(admitRevisedPlan(revised, harness.context));
+  const what = 'the available updates differ from the plan; added: -libold1; no longer pending: none';
+  assert.deepEqual(harness.events, [
+    { type: 'warned', subject: 'pve2', what, next: '' },
+    { type: 'plan.revised', plan: revised, added: ['pve2: restarts ct 120 (dns)'] },
+  ]);
+});
+
+test('a pause shows every difference, offers its id and leaves the plan as it is', async () => {
+  const harness = await createRun(node(), bound);
+  const { code, reason } = await harness.driveToPause(admitRevisedPlan(node({ ...withRemoval, disrupts: [dns] }), harness.context));
+  const seen = 'pve2: added: -libold1; no longer pending: none; pve2: restarts ct 120 (dns)';
+  const id = reason.acceptable?.[0]?.id;
+  assert.equal(code, 'plan.moved');
+  assert.deepEqual(reason, {
+    what: 'the run would now do more than its plan announced',
+    seen,
+    next: `to continue with these changes: proxroll resume --accept ${id}; or end the run: proxroll cancel`,
+    acceptable: [{ id, subject: 'plan', what: seen }],
+  });
+  assert.deepEqual(harness.events, []);
+});
+
+test('a pause for a withdrawn update also names moved_packages', async () => {
+  const harness = await createRun(node());
+  const { reason } = await harness.driveToPause(admitRevisedPlan(node({ set: buildPackageSet({ changes: [] }) }), harness.context, 'pve2'));
+  assert.equal(reason.what, 'the pending updates have changed since the plan was made');
+  assert.match(reason.next, /set "moved_packages: go-on", then: proxroll resume; or end the run/);
+});
+
+test('journals that a guest which was to migrate live is now shut down, and the hook that this runs', async () => {
+  const plan = node({ guests: [{ vmid: 102, title: 'vm 102 (db)', way: 'live-migration' }], disrupts: [ca, dns] });
+  const plain = await createRun(plan, {}, shutDownDb);
+  await plain.drive(admitNodeSteps('pve2', [drain], plain.context.getClusterState(), plain.context));
+  assert.deepEqual(plain.listEvents('plan.revised')[0]?.added, ['pve2: shuts down vm 102 (db)']);
+  const hooked = await createRun(node({ disrupts: [ca, dns] }), bound, { hooks: { note: { for: 'nodes', before: '/bin/note' } } });
+  const { reason } = await hooked.driveToPause(admitNodeSteps('pve2', [drain], hooked.context.getClusterState(), hooked.context));
+  assert.equal(reason.seen, 'hook note: runs around pve2; before: /bin/note');
+});
+
+test('admits the configured hooks for the run and for the unfinished machines that the plan names', async () => {
+  const hooks = Object.fromEntries(['run', 'nodes', 'guests', 'machines'].map((name) => [name, { for: name, before: '/bin/note' }]));
+  const upgrade: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', node: 'nas', why: '', awaited: '' };
+  const plan = buildTestPlan({
+    tracks: [
+      buildTestNodePlan({ node: 'pve3', steps: [{ ...drain, node: 'pve3' }] }),
+      buildTestNodePlan({ steps: [drain], disrupts: [dns] }),
+    ],
+    machines: [buildTestMachinePlan({ node: 'nas', steps: [upgrade] })],
+  });
+  const harness = await createRun(plan, {}, { hooks });
+  await harness.record({ type: 'node.done', node: 'pve3', packages: 1, rebooted: false, left: [] });
+  await harness.drive(admitConfiguredHooks(harness.context));
+  assert.deepEqual(
+    harness.context.state().plan?.hooks?.map(({ name, subjects }) => [name, ...subjects]),
+    [
+      ['run', 'the run'],
+      ['nodes', 'pve2'],
+      ['guests', 'ct 120 (dns)'],
+      ['machines', 'nas'],
+    ],
+  );
+});
+
+test('a bound run restarts only the Ceph daemons that its plan or a planned reboot covers', async () => {
+  const restart = (...ids: readonly string[]) =>
+    buildNodeStep('restart-ceph', {
+      id: 'pve/pve2/restart-osds',
+      node: 'pve2',
+      daemons: ids.map((id) => ({ type: 'osd', id, host: 'pve2' })),
+    }) as RestartCephStep;
+  const harness = await createRun(node({ steps: [restart('2')] }), bound);
+  await harness.drive(admitCephRestarts([restart('2')], harness.context));
+  const { reason } = await harness.driveToPause(admitCephRestarts([restart('2', '3')], harness.context));
+  assert.equal(reason.seen, 'pve2: restarts the Ceph daemon osd.3');
+  const rebooting = await createRun(node({ steps: [buildNodeStep('reboot')] }), bound);
+  await rebooting.drive(admitCephRestarts([restart('2')], rebooting.context));
+  assert.deepEqual(
+    rebooting.context.state().plan?.tracks[0]?.steps.map(({ kind }) => kind),
+    ['reboot', 'restart-ceph'],
+  );
+});
