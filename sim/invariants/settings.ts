@@ -131,8 +131,11 @@ function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | 
 /** A guest may go to a node in `never_migrate_to` only if it has come from there. */
 function checkForbiddenTargets({ facts, world, config }: RunHistory): string | undefined {
   const ours = createOwnMoveFilter({ facts, world });
+  const createdOn = new Map(
+    facts.flatMap(({ event }) => getFaultEffect(event, 'brings-guest') ?? []).map(({ vmid, node }) => [vmid, node]),
+  );
   return findFirstViolation(facts, 'migration.started', ({ vmid, title, to }) =>
-    ours(vmid) && config.never_migrate_to.includes(to) && world.spec.guests?.[vmid]?.on !== to
+    ours(vmid) && config.never_migrate_to.includes(to) && (createdOn.get(vmid) ?? world.spec.guests?.[vmid]?.on) !== to
       ? `${title} was moved to ${to} although that node is in never_migrate_to`
       : undefined,
   );
