@@ -178,7 +178,7 @@ type StartOptions = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | '
 function drawStart(seed: number): StartOptions {
   const stream = new SeededRandom(seed).stream('start');
   if (!stream.chance(0.25))
-    return { ...(stream.chance(0.3) ? { approved: 'shown' } : {}), ...(stream.chance(0.4) ? { timer: 'approved-plans' } : {}) };
+    return { ...(stream.chance(0.35) ? { approved: 'shown' } : {}), ...(stream.chance(0.6) ? { timer: 'approved-plans' } : {}) };
   if (stream.chance(0.4)) return { trigger: 'timer' };
   if (stream.chance(0.7)) return { trigger: 'timer', timer: 'approved-plans', approved: 'stored' };
   const intent = 'Whatever goes wrong, the timer must start nothing without an approval';

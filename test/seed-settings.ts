@@ -199,7 +199,7 @@ const settings: Readonly<Record<string, Setting>> = {
       return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
     },
   },
-  'a guest that serves storage': { chance: 0.2, set: addStorageServer },
+  'a guest that serves storage': { chance: 0.3, set: addStorageServer },
   'guest agents that start late': {
     chance: 0.3,
     set: (drawn, stream) =>
@@ -297,7 +297,7 @@ const settings: Readonly<Record<string, Setting>> = {
   },
   // Every world starts on a Sunday at 04:00 UTC. Two short windows fall into the time with faults, and the third is long enough for any run.
   windows: {
-    chance: 0.35,
+    chance: 0.4,
     set: (drawn, stream) => {
       const [timeZone, offsetMinutes] = stream.pick([['UTC', 0] as const, ['Europe/Berlin', 60] as const]);
       const at = (minutes: number): string => formatMinuteOfDay((240 + offsetMinutes + minutes) % minutesPerDay);

@@ -15,49 +15,58 @@ export const eventFaultsSchema = z.strictObject({ step: kindsSchema, warning: ki
 export type EventFaults = z.infer<typeof eventFaultsSchema>;
 type Occasion = keyof EventFaults;
 
-interface OccasionOdds {
-  /** The probability that an enabled kind follows one such event. */
+interface FaultOdds {
+  /** The share of seeds that enable this kind. */
+  readonly share: number;
+  /** The probability that it then follows one event. */
   readonly chance: number;
-  readonly maxDelayMs: number;
-  /** The share of seeds that enable each kind. */
-  readonly shareByKind: Readonly<Record<string, number>>;
 }
 
-/** A typical run has about forty steps and a few warnings. Cancellations are rare, because they leave the rest of the run untested. */
-const oddsByOccasion: Readonly<Record<Occasion, OccasionOdds>> = {
+const maxDelayMsByOccasion: Readonly<Record<Occasion, number>> = { step: 20_000, warning: 45_000, pause: 600_000 };
+
+/**
+ * A typical run has about forty steps, and waits only if something is in its way. Most faults after a step therefore create an obstacle,
+ * and the requests follow the warning about it. Cancellations after a step are rare, because they leave the rest of the run untested.
+ */
+const oddsByOccasion: Readonly<Record<Occasion, Readonly<Record<string, FaultOdds>>>> = {
   step: {
-    chance: 0.05,
-    maxDelayMs: 20_000,
-    shareByKind: {
-      cancel: 0.1,
-      pause: 0.15,
-      'power cycle': 0.1,
-      'second run': 0.05,
-      'guest started': 0.15,
-      'guest stopped': 0.05,
-      'lists refreshed': 0.2,
-      'long backup': 0.3,
-      'client work': 0.7,
-      alert: 0.7,
-      'alertmanager down': 0.2,
-      'repository moves': 0.1,
-      'guest repository moves': 0.3,
-    },
+    cancel: { share: 0.1, chance: 0.03 },
+    pause: { share: 0.15, chance: 0.05 },
+    'power cycle': { share: 0.3, chance: 0.06 },
+    'ceph rebalances': { share: 0.4, chance: 0.1 },
+    'long backup': { share: 0.3, chance: 0.05 },
+    'client work': { share: 0.8, chance: 0.12 },
+    alert: { share: 0.7, chance: 0.05 },
+    'alertmanager down': { share: 0.2, chance: 0.05 },
+    'second run': { share: 0.05, chance: 0.05 },
+    'guest started': { share: 0.15, chance: 0.05 },
+    'guest stopped': { share: 0.05, chance: 0.05 },
+    'lists refreshed': { share: 0.2, chance: 0.05 },
+    'repository moves': { share: 0.1, chance: 0.05 },
+    'guest repository moves': { share: 0.3, chance: 0.05 },
   },
-  warning: { chance: 0.4, maxDelayMs: 60_000, shareByKind: { cancel: 0.15, pause: 0.15, alert: 0.3, 'client work': 0.3 } },
+  warning: {
+    cancel: { share: 0.3, chance: 0.5 },
+    pause: { share: 0.2, chance: 0.5 },
+    alert: { share: 0.3, chance: 0.4 },
+    'client work': { share: 0.3, chance: 0.4 },
+  },
   pause: {
-    chance: 0.5,
-    maxDelayMs: 600_000,
-    shareByKind: { cancel: 0.05, timer: 0.2, 'repository moves': 0.4, 'guest repository moves': 0.4 },
+    cancel: { share: 0.05, chance: 0.5 },
+    timer: { share: 0.2, chance: 0.5 },
+    'repository moves': { share: 0.6, chance: 0.8 },
+    'guest repository moves': { share: 0.4, chance: 0.5 },
   },
 };
+/** A scenario file may name any kind for any occasion. */
+const defaultChance = 0.05;
 const occasions = Object.keys(oddsByOccasion) as readonly Occasion[];
 
 export function drawEventFaults(random: SeededRandom): EventFaults {
   return Object.fromEntries(
     occasions.map((occasion) => [
       occasion,
-      Object.entries(oddsByOccasion[occasion].shareByKind).flatMap(([kind, share]) =>
+      Object.entries(oddsByOccasion[occasion]).flatMap(([kind, { share }]) =>
         random.stream(`swarm ${kind} after ${occasion}`).chance(share) ? [kind] : [],
       ),
     ]),
@@ -88,9 +97,9 @@ export function createEventFaultListener(
     if (event.type === 'step.started') activeNode = world.findNode(event.step.split('/')[1] ?? '')?.name;
     const occasion = occasionByEventType[event.type];
     if (occasion === undefined) return;
-    const { chance, maxDelayMs } = oddsByOccasion[occasion];
+    const maxDelayMs = maxDelayMsByOccasion[occasion];
     const node = activeNode;
-    for (const kind of (faults[occasion] ?? []).filter(() => stream.chance(chance)))
+    for (const kind of (faults[occasion] ?? []).filter((name) => stream.chance(oddsByOccasion[occasion][name]?.chance ?? defaultChance)))
       // Squaring favours short delays, because most steps and waits are short.
       world.timers.after(1 + Math.floor(maxDelayMs * stream.next() ** 2), () => {
         if (!isOver()) injectRandomFault(kind, context, stream, node);

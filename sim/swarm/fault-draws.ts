@@ -198,7 +198,7 @@ const eventFaultDraws: Readonly<Record<string, FaultDraw>> = {
     const servers = world.allMachines.filter(({ serving }) => serving.stores.size > 0);
     return servers.length === 0
       ? []
-      : immediately(operatorFaults.startsClientBackup(stream.pick(servers).name, pickDurationMs(stream, 20)));
+      : immediately(operatorFaults.startsClientBackup(stream.pick(servers).name, pickDurationMs(stream, 10)));
   },
   alert: (context, stream) =>
     context.world.alertmanager === undefined

@@ -39,11 +39,13 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   const first = stream.shuffled(basicFaultKinds).slice(0, count);
   const later = independentFaultKinds.filter((name) => random.stream(`swarm ${name}`).chance(0.1));
   const absence = random.stream('swarm absence');
+  // A run with frequent faults often gets nowhere until they heal, so half of the seeds leave it to the faults that follow its events.
+  const isCalm = random.stream('swarm calm').chance(0.5);
   return {
     ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
     kinds: [...first, ...later].sort(),
-    everyMs: stream.pick([45_000, 120_000, 480_000]),
-    callChance: stream.pick([0, 0, 0.002, 0.02]),
+    everyMs: isCalm ? 1_800_000 : stream.pick([45_000, 120_000, 480_000]),
+    callChance: isCalm ? 0 : stream.pick([0, 0, 0.002, 0.02]),
     after: drawEventFaults(random),
     timer: true,
     startsOver: random.stream('swarm starts over').chance(0.5),
