@@ -142,3 +142,15 @@ test('patches a guest even if any one connection is refused', async () => {
   assert.ok(refusals.length > 0);
   for (const place of refusals) assert.deepEqual((await runWithFaultAt(place)).wrong, [], formatSweepCommand(place));
 });
+
+test('cancels a run inside a wait, where a crash would reveal nothing new', async () => {
+  const places = await listFaultInjectionPoints(readSweepScenario('settled-three-nodes'), new Set());
+  const countsOf = (title: string) => places.filter(({ fault }) => fault.title === title).map(({ count }) => count);
+  const crashes = countsOf('killed before, back later');
+  const inWait = places.find(({ fault, count }) => fault.title === 'cancelled' && !crashes.includes(count) && count > (crashes[20] ?? 0));
+  assert.ok(inWait);
+  assert.deepEqual(countsOf('paused'), countsOf('cancelled'));
+  const { rehearsal, wrong } = await runWithFaultAt(inWait);
+  assert.deepEqual(wrong, []);
+  assert.equal(rehearsal.ending.kind, 'abandoned');
+});
