@@ -189,7 +189,12 @@ const eventFaultDraws: Readonly<Record<string, FaultDraw>> = {
     );
     return guests.length === 0 ? [] : immediately(operatorFaults.stopsGuest(stream.pick(guests).vmid));
   },
-  'lists refreshed': (context, stream) => immediately(aptFaults.refreshed(pickNode(context, stream))),
+  'lists refreshed': (context, stream) => {
+    const node = pickNode(context, stream);
+    // Updates that appear after a node's upgrade belong to the next run.
+    const isPatched = context.world.log.commands.some(({ action, machine }) => machine === node && ['upgrade', 'reboot'].includes(action));
+    return isPatched ? [] : immediately(aptFaults.refreshed(node));
+  },
   'long backup': ({ world }, stream, activeNode) => {
     const guests = world.guests.all.filter(({ node, up, lock }) => up && lock === undefined && node === (activeNode ?? node));
     return guests.length === 0 ? [] : immediately(operatorFaults.startsBackup(stream.pick(guests).vmid, pickDurationMs(stream, 45)));
