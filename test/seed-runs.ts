@@ -36,7 +36,7 @@ export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult
 /** Serializes a seed as a scenario file, which keeps its meaning when the generator changes. */
 export function serializeSeedAsScenario(seed: number): string {
   const { scenario, drawn, work } = generateScenario(seed);
-  const { world, ownNode, config, chance, intent, expect, trigger, approved, drain } = scenario;
+  const { world, ownNode, config, chance, intent, expect, trigger, approved, drain, only } = scenario;
   const file = {
     intent,
     world: 'empty',
@@ -44,6 +44,7 @@ export function serializeSeedAsScenario(seed: number): string {
     seed,
     ...serializeWorldSpec(world),
     ...omitUndefined({ trigger, approved, drain }),
+    ...(only.length === 0 ? {} : { only }),
     config,
     ...(work.length === 0 ? {} : { do: work }),
     ...(chance === undefined ? {} : { chance: serializeFaultSwarm(chance) }),
@@ -72,6 +73,7 @@ function generateScenario(seed: number): GeneratedScenario {
     work = [],
     world = uniformWorld,
   } = (start.trigger === undefined && start.approved === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
+  const only = start.trigger === undefined && drain === undefined ? drawSelection(seed, world) : [];
   const actions = work.map((entry) => ({ ...scenarioActionSchema.parse(entry), nth: 1 }));
   return {
     scenario: {
@@ -83,6 +85,7 @@ function generateScenario(seed: number): GeneratedScenario {
       seed,
       chance,
       ...start,
+      only,
       ...omitUndefined({ drain }),
       do: actions,
     },
@@ -91,6 +94,7 @@ function generateScenario(seed: number): GeneratedScenario {
       ...formatSeedWorld({ ...drawn, config }),
       ...(start.approved === 'shown' ? ['started by an operator with the plan that was shown'] : []),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
+      ...(only.length === 0 ? [] : [`only ${only.join(', ')}`]),
       ...(drain === undefined ? [] : [`drains ${drain}`]),
       ...(world === uniformWorld ? [] : ['some of the other nodes already run Proxmox VE 9']),
       `swarm: ${formatFaultSwarm(chance)}`,
@@ -122,6 +126,13 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
   );
   const own = world.nodes[ownNode];
   return { world: { ...world, nodes: { ...world.nodes, [ownNode]: { ...own, files: { ...own?.files, ...files } } } }, hooks };
+}
+
+/** A quarter of the operators select some of the nodes, as with `--node`. An empty selection means all. */
+function drawSelection(seed: number, { nodes }: WorldSpec): readonly string[] {
+  const stream = new SeededRandom(seed).stream('selection');
+  const names = Object.keys(nodes);
+  return stream.chance(0.25) ? stream.shuffled(names).slice(0, Math.floor(names.length / 2)) : [];
 }
 
 interface DrainDraw {
@@ -185,9 +196,8 @@ function drawStart(seed: number): StartOptions {
   return { trigger: 'timer', timer: 'approved-plans', intent, expect: { run: 'blocked' } };
 }
 
-const scenarioDefaults: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | 'chance'> = {
+const scenarioDefaults: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | 'chance' | 'only'> = {
   intent: 'Whatever goes wrong, nothing must break, and in the end the run must finish',
-  only: [],
   do: [],
   expect: { run: 'finished' },
 };

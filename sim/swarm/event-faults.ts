@@ -85,6 +85,12 @@ const occasionByEventType: Readonly<Partial<Record<RunEvent['type'], Occasion>>>
   'run.paused': 'pause',
 };
 
+/** Faults matter most while a machine is upgraded or restarted, and least while the run only prepares. */
+function getStepWeight(id: string): number {
+  if (/\/(refresh|fetch)$/.test(id)) return 0.2;
+  return /\/(upgrade|reboot|restart[^/]*)$/.test(id) ? 5 : 0.5;
+}
+
 /** Returns a listener that injects the faults until `isOver` returns true. */
 export function createEventFaultListener(
   faults: EventFaults,
@@ -99,7 +105,10 @@ export function createEventFaultListener(
     if (occasion === undefined) return;
     const maxDelayMs = maxDelayMsByOccasion[occasion];
     const node = activeNode;
-    for (const kind of (faults[occasion] ?? []).filter((name) => stream.chance(oddsByOccasion[occasion][name]?.chance ?? defaultChance)))
+    const weight = event.type === 'step.started' ? getStepWeight(event.step) : 1;
+    for (const kind of (faults[occasion] ?? []).filter((name) =>
+      stream.chance(weight * (oddsByOccasion[occasion][name]?.chance ?? defaultChance)),
+    ))
       // Squaring favours short delays, because most steps and waits are short.
       world.timers.after(1 + Math.floor(maxDelayMs * stream.next() ** 2), () => {
         if (!isOver()) injectRandomFault(kind, context, stream, node);
