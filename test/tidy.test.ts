@@ -78,6 +78,40 @@ for (const [folder, others] of Object.entries(allowedImports))
     assert.deepEqual(wrong, []);
   });
 
+const engineAndStages = sources.filter(({ path }) => /^src\/(engine|stages)\//.test(path));
+
+test('engine and stage code sleeps only in the one wait, and in the timers of background work', () => {
+  const sleeping = engineAndStages.filter(({ text }) => /\.sleep\b|\b(sleep|finishesWithinTimeout)\(/.test(text)).map(({ path }) => path);
+  assert.deepEqual(sleeping, ['src/engine/steps/background.ts', 'src/engine/steps/wait.ts']);
+  const awaitingTimer = engineAndStages.filter(({ text }) => /\bawait startTimer\b/.test(text)).map(({ path }) => path);
+  assert.deepEqual(awaitingTimer, ['src/engine/steps/background.ts']);
+});
+
+/** Returns true if a loop that does not walk through a collection contains an `await`. It relies on the formatter's indentation. */
+function hasPollingLoop(text: string): boolean {
+  const loops = text.matchAll(/^( +)(?:while \(|do\b|for \((?!const\b|await\b)).*\n(?:\1 .*\n|\n)*/gm);
+  return [...loops].some(([loop]) => /\bawait\b/.test(loop));
+}
+
+test('recognises a polling loop', () => {
+  assert.equal(hasPollingLoop('  for (;;) {\n    if (await isDone()) return;\n  }\n'), true);
+  assert.equal(hasPollingLoop('  while (!(await isDone())) tries++;\n'), true);
+  assert.equal(hasPollingLoop('  do {\n\n    await poll();\n  } while (isBusy);\n'), true);
+  assert.equal(hasPollingLoop('  for (const step of steps) await run(step);\n  while (index < 3) index++;\n  await done();\n'), false);
+});
+
+test('engine and stage code polls only in the one wait', () => {
+  assert.deepEqual(
+    engineAndStages.filter(({ text }) => hasPollingLoop(text)).map(({ path }) => path),
+    [
+      // This loop hands out machines, and waits only for a turn to end.
+      'src/engine/machines/machine-turns.ts',
+      'src/engine/steps/background.ts',
+      'src/engine/steps/wait.ts',
+    ],
+  );
+});
+
 /** These two commands run on the simulated cluster. */
 function mayPlaySimulator(path: string): boolean {
   return path === 'src/cli/commands/rehearse.ts' || path === 'src/cli/commands/demo.ts';

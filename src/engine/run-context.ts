@@ -8,13 +8,13 @@ import type { JournalEntry, RunEvent } from '../model/run/event.ts';
 import type { HostRegistry } from './host-registry.ts';
 import type { Journal } from './journal/journal.ts';
 import type { RunState } from './journal/run-state.ts';
-import { readControlRequest, type ControlRequest } from './lifecycle/control-requests.ts';
+import { readControlRequest, type ControlRequestReader } from './lifecycle/control-requests.ts';
 import type { PerRunState } from './per-run-state.ts';
 import type { Runtime } from './runtime.ts';
-import type { RemoteJobWatcherMap } from './steps/waiting.ts';
+import type { RemoteJobWatcherMap } from './steps/remote-jobs.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
-export interface RunContext {
+export interface RunContext extends ControlRequestReader {
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
   /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
@@ -25,8 +25,6 @@ export interface RunContext {
   readonly record: (event: RunEvent) => Promise<void>;
   /** This signal is aborted when the process is asked to stop. Waits then end early, and nothing new is started. */
   readonly stop: AbortSignal;
-  /** Reads from disk whether a user has asked the run to pause or stop. */
-  readonly readControlRequest: () => Promise<Exclude<ControlRequest, 'cancel'> | 'nothing'>;
   readonly getClusterState: () => ClusterState;
   /**
    * Returns the age of the cached cluster state. The age is counted from when reading began, because reading can take a minute if a host is

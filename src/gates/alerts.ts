@@ -12,16 +12,21 @@ const maxAlertTitleLength = 200;
 
 /**
  * Returns the titles of the firing alerts that have one of these names. An alert that a person has silenced is left out. An alert that is
- * only inhibited, or silenced by proxroll itself, is included.
+ * only inhibited is included.
+ *
+ * @param silencedByRun - What to do with an alert that only proxroll's own silences hide.
  */
 export function listBlockingAlerts(
   names: readonly string[],
   alerts: readonly FiringAlert[],
   silences: readonly StoredSilence[],
+  silencedByRun: 'include' | 'skip' = 'include',
 ): readonly string[] {
-  const foreignIds = new Set(silences.filter(({ createdBy }) => createdBy !== silenceAuthor).map(({ id }) => id));
+  const hidingIds = new Set(
+    silences.filter(({ createdBy }) => silencedByRun === 'skip' || createdBy !== silenceAuthor).map(({ id }) => id),
+  );
   const titles = alerts
-    .filter(({ labels, silencedBy }) => names.some((name) => name === labels['alertname']) && !silencedBy.some((id) => foreignIds.has(id)))
+    .filter(({ labels, silencedBy }) => names.some((name) => name === labels['alertname']) && !silencedBy.some((id) => hidingIds.has(id)))
     .map(({ labels: { alertname, instance } }) => `${alertname}${instance === undefined ? '' : ` (${instance})`}`);
   return [...new Set(titles.map((title) => toSingleLine(title, maxAlertTitleLength)))].sort();
 }
@@ -49,15 +54,7 @@ export function judgeAlertmanager(
         };
   }
   const { blockingAlerts, uptimeMs } = facts.value;
-  if (blockingAlerts.length > 0)
-    return {
-      severity: 'blocker',
-      subject,
-      what: `${blockingAlerts.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(blockingAlerts)}`,
-      seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
-      next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
-      passes: true,
-    };
+  if (blockingAlerts.length > 0) return describeFiringAlerts(blockingAlerts);
   if (names.length === 0 || uptimeMs >= alertResendMs) return undefined;
   return {
     severity: 'blocker',
@@ -65,6 +62,25 @@ export function judgeAlertmanager(
     what: 'Alertmanager has just started and may not know all firing alerts yet',
     seen: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
     next: 'wait until Prometheus has sent its alerts again',
+    passes: true,
+  };
+}
+
+/**
+ * Judges the alerts while the run has guests shut down. Alertmanager may be one of those guests, and only finishing the node brings it
+ * back, so nothing but a firing alert blocks.
+ */
+export function judgeAlertsDuringOutage(facts: QueryResult<AlertmanagerFacts>): Omit<Finding, 'check'> | undefined {
+  return facts.known && facts.value.blockingAlerts.length > 0 ? describeFiringAlerts(facts.value.blockingAlerts) : undefined;
+}
+
+function describeFiringAlerts(titles: readonly string[]): Omit<Finding, 'check'> {
+  return {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: `${titles.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(titles)}`,
+    seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
+    next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
     passes: true,
   };
 }

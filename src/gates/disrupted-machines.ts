@@ -1,32 +1,16 @@
-/** Determines which nodes, guests and other machines a step may interrupt, for hooks and silences. Live migration is no interruption. */
+/** Resolves whom a step declares to disrupt (`model/plan/step-disruption.ts`) to the nodes, guests and other machines of this cluster. */
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../model/guests/evacuation-method.ts';
-import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../model/guests/guest.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Plan } from '../model/plan/plan.ts';
-import {
-  getStepKindWithoutStage,
-  isMachineStep,
-  type MachineStep,
-  type NodeStep,
-  type NodeStepKind,
-  type Step,
-} from '../model/plan/step.ts';
+import { isMachineStep, type MachineStep, type Step } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { DisruptedMachine } from '../model/run/disruption.ts';
 import { listGuestsToStopForStorageOutage } from './storage-outage.ts';
-
-/** These steps are only planned once it is certain that the node will reboot, or be handed over for manual maintenance. */
-const rebootStepKinds: readonly NodeStepKind[] = ['protect', 'try-kernel', 'stop-guests', 'guard-on', 'reboot', 'manual'];
-const disruptingNodeStepKinds: readonly NodeStepKind[] = ['maintenance-on', 'drain', 'upgrade', ...rebootStepKinds];
-
-/**
- * Matches the steps that only refresh package lists or bring a machine back into service. Every other kind of step, including any added in
- * the future, is assumed to interrupt the machine.
- */
-const harmlessMachineStepPattern = /^((.+-)?refresh|open|start|start-guests|prove|drop-snapshot)$/;
+import { getStepDisruption } from '../model/plan/step-disruption.ts';
 
 /** Lists the machines that a step may interrupt: first the machine that the step works on, then the guests that it stops or restarts. */
 export function listMachinesDisruptedByStep(
@@ -35,17 +19,45 @@ export function listMachinesDisruptedByStep(
   plan: Plan | undefined,
   config: Config,
 ): readonly DisruptedMachine[] {
-  if (isMachineStep(step)) return listMachineAndDependants(step, cluster, config);
-  const { node } = step;
-  const guests = listGuestsInterruptedByNodeStep(step, cluster, plan, config).map((guest) => toDisruptedGuest(guest, node, config));
-  return disruptingNodeStepKinds.includes(step.kind) ? [{ kind: 'node', title: node, name: node, turn: node }, ...guests] : guests;
+  const { machine } = getStepDisruption(step);
+  return [
+    ...(machine === 'affected' || machine === 'down' ? describeStepMachine(step, cluster, config) : []),
+    ...listGuestsDisruptedByStep(step, cluster, plan, config).map((guest) => toDisruptedGuest(guest, step.node, config)),
+  ];
 }
 
 /**
- * Returns whether a step on a node may stop or restart guests. For such a step, the caller needs to know where each guest currently runs.
+ * Lists the guests that a step stops or restarts, apart from the machine that it works on. A guest is listed only from the first step that
+ * affects it, so that its hooks and silences do not start early: the upgrade can take a long time, and the node may need no reboot.
  */
-export function mayInterruptNodeGuests(step: Step): boolean {
-  return !isMachineStep(step) && ['maintenance-on', 'drain', 'maintenance-off', ...rebootStepKinds].includes(step.kind);
+export function listGuestsDisruptedByStep(
+  step: Step,
+  cluster: ClusterState,
+  plan: Plan | undefined,
+  config: Config,
+): readonly GuestFacts[] {
+  const { node } = step;
+  const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
+  const { guests } = getStepDisruption(step);
+  if (guests === undefined) return [];
+  switch (guests) {
+    case 'all':
+      return listRestartedGuests(node, cluster, undefined, config);
+    case 'ha-leaving':
+      return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
+    case 'ha-returning':
+      return listGuestsAwayFrom(node, cluster, plan).filter((guest) => guest.kind === 'lxc' && getMethod(guest) === 'ha-manager');
+    case 'evacuated': {
+      const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
+      return 'sparesStopped' in step
+        ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
+        : [...leaving, ...listStorageClients(node, cluster, config)];
+    }
+    case 'dependants':
+      return ((step as MachineStep).dependants ?? []).flatMap(({ vmid }) => findGuest(vmid, cluster));
+    default:
+      return guests satisfies never;
+  }
 }
 
 /**
@@ -78,52 +90,23 @@ function listStorageClients(node: string, cluster: ClusterState, config: Config)
   return listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
 }
 
-/**
- * Lists the guests that a step on a node stops or restarts. A guest is listed only from the first step that affects it, so that its hooks
- * and silences do not start early: the upgrade can take a long time, and the node may turn out to need no reboot.
- */
-function listGuestsInterruptedByNodeStep(
-  step: NodeStep,
-  cluster: ClusterState,
-  plan: Plan | undefined,
-  config: Config,
-): readonly GuestFacts[] {
-  const { node, kind } = step;
-  const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
-  if (rebootStepKinds.includes(kind)) return listRestartedGuests(node, cluster, undefined, config);
-  // The HA manager restarts containers as soon as maintenance mode begins, and again when it moves them back.
-  if (kind === 'maintenance-on')
-    return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
-  if (kind === 'maintenance-off') {
-    const evacuated = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests.map(({ vmid }) => vmid));
-    return valueOrDefault(cluster.guests, []).filter(
-      (guest) =>
-        evacuated.has(guest.vmid) &&
-        guest.node !== node &&
-        guest.kind === 'lxc' &&
-        mayGuestBeRunning(guest) &&
-        getMethod(guest) === 'ha-manager',
-    );
-  }
-  if (kind !== 'drain') return [];
-  const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
-  return step.sparesStopped === true
-    ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
-    : [...leaving, ...listStorageClients(node, cluster, config)];
+/** Lists the running guests that left the node according to the plan or to the HA manager, which also knows of unplanned moves. */
+function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | undefined): readonly GuestFacts[] {
+  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
+  const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
+  const hasLeft = (guest: GuestFacts) =>
+    planned.some(({ vmid }) => vmid === guest.vmid) ||
+    services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
+  return valueOrDefault(cluster.guests, []).filter((guest) => guest.node !== node && mayGuestBeRunning(guest) && hasLeft(guest));
 }
 
-function listMachineAndDependants(step: MachineStep, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {
-  const { node: title, guest, device, dependants = [] } = step;
-  // Renewing a certificate or installing an exporter leaves the machine's services running.
-  if (step.certificate !== undefined || step.exporter !== undefined) return [];
-  if (harmlessMachineStepPattern.test(getStepKindWithoutStage(step.kind))) return [];
-  const findGuests = (vmid: number) =>
-    valueOrDefault(cluster.guests, [])
-      .filter((facts) => facts.vmid === vmid)
-      .map((facts) => toDisruptedGuest(facts, title, config));
-  const own: readonly DisruptedMachine[] =
-    guest === undefined
-      ? [{ kind: 'machine', title, name: title, turn: title, configKey: device?.controller ?? title }]
-      : findGuests(guest.vmid);
-  return [...own, ...dependants.flatMap(({ vmid }) => findGuests(vmid))];
+function describeStepMachine(step: Step, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {
+  const { node: title } = step;
+  if (!isMachineStep(step)) return [{ kind: 'node', title, name: title, turn: title }];
+  if (step.guest !== undefined) return findGuest(step.guest.vmid, cluster).map((guest) => toDisruptedGuest(guest, title, config));
+  return [{ kind: 'machine', title, name: title, turn: title, configKey: step.device?.controller ?? title }];
+}
+
+function findGuest(vmid: number, cluster: ClusterState): readonly GuestFacts[] {
+  return valueOrDefault(cluster.guests, []).filter((guest) => guest.vmid === vmid);
 }

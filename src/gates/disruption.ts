@@ -4,7 +4,12 @@ import type { CephStopSafety } from '../model/cluster/ceph.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
 /** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
-export type MachineDependency =
+export type MachineDependency = ProvidedService & {
+  /** The guest that provides the service, if that is not the machine which the step works on. */
+  readonly provider?: string;
+};
+
+type ProvidedService =
   /** The machine is a storage server. `consumers` holds the display names of the running guests that have disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
   /** The machine is the quorum device. `requiredVotes` is missing if no quorate node is reachable. */
@@ -32,7 +37,11 @@ export type MachineDowntimeVerdict =
 /** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
 export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): MachineDowntimeVerdict {
   const objections = dependencies.flatMap((dependency): readonly MachineDowntimeBlocker[] => {
-    if (dependency.known) return findObjections(dependency.value);
+    if (dependency.known) {
+      const { provider } = dependency.value;
+      const found = findObjections(dependency.value);
+      return provider === undefined ? found : found.map((objection) => ({ ...objection, why: `${provider}: ${objection.why}` }));
+    }
     return [
       {
         why: `cannot check which guests or services depend on this machine: ${dependency.why}`,

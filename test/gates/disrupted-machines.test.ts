@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import { planSimulatedCluster } from '../../sim/rehearsal/compare-plans.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { listMachinesDisruptedByStep, listRestartedGuests, mayInterruptNodeGuests } from '../../src/gates/disrupted-machines.ts';
+import { listMachinesDisruptedByStep, listRestartedGuests } from '../../src/gates/disrupted-machines.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { MachineStep, Step } from '../../src/model/plan/step.ts';
 import { mapQueryResult } from '../../src/model/query-result.ts';
+import { getStepDisruption } from '../../src/model/plan/step-disruption.ts';
 
 const scenario = parseScenario(
   `intent: The guests must cover every way of leaving a node
@@ -58,7 +59,7 @@ const nodeSteps: readonly (readonly [Step, readonly string[], mayInterruptGuests
 for (const [step, names, mayInterruptGuests] of nodeSteps)
   test(`the node step ${step.kind} disrupts: ${names.join(', ') || 'nothing'}`, () => {
     assert.deepEqual(listNames(step), names);
-    assert.equal(mayInterruptNodeGuests(step), mayInterruptGuests);
+    assert.equal(getStepDisruption(step).guests !== undefined, mayInterruptGuests);
   });
 
 test('the end of maintenance disrupts only the HA containers that have left the node', () => {
@@ -83,7 +84,7 @@ test('every machine step is disruptive, except those that refresh, restore or ve
   for (const kind of disruptive) assert.deepEqual(listNames(machineStep(`machines:${kind}`)), ['nas'], kind);
   assert.deepEqual(listNames(machineStep('certificates:deploy', { certificate: 'web' })), []);
   assert.deepEqual(listNames(machineStep('exporters:install', { exporter: { kind: 'node', on: 'nas', name: 'nas', flags: {} } })), []);
-  assert.equal(mayInterruptNodeGuests(machineStep('machines:restart')), false);
+  assert.equal(getStepDisruption(machineStep('machines:restart')).guests, undefined);
 });
 
 test('describes nodes, machines, devices and guests with the cause of their disruption', () => {

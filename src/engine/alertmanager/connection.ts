@@ -32,12 +32,13 @@ export function connectToAlertmanager({ config, logins, ports }: AlertmanagerRun
 export async function readAlertmanagerFacts(
   names: readonly string[],
   runtime: AlertmanagerRuntime,
+  silencedByRun: 'include' | 'skip' = 'include',
 ): Promise<QueryResult<AlertmanagerFacts>> {
   try {
     const client = connectToAlertmanager(runtime);
     const askedAtMs = runtime.ports.clock.now();
     const blockingAlerts =
-      names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences());
+      names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences(), silencedByRun);
     // Alertmanager forgets its alerts when it restarts. Its start time is read after the alerts, so that a restart between the two requests
     // is noticed and an empty alert list is not trusted.
     return knownValue({ blockingAlerts, uptimeMs: askedAtMs - (await client.readStartTimeMs()) });

@@ -14,6 +14,8 @@ import { getTemporaryChangeId, type SilenceChange } from '../../model/run/tempor
 import type { RunContext } from '../run-context.ts';
 import { retractRunWarning } from '../steps/unresponsive-hosts.ts';
 import { connectToAlertmanager } from './connection.ts';
+import { waitUntil, type PollResult } from '../steps/wait.ts';
+import { repeatInBackground } from '../steps/background.ts';
 
 interface SilenceState {
   /** Makes silence updates run one at a time. Otherwise concurrently patched machines and the background renewal would race. */
@@ -83,12 +85,12 @@ export async function endSilences(getOutcome: (turn: string) => DisruptionOutcom
  */
 export async function keepSilencesAlive(context: RunContext, done: AbortSignal): Promise<void> {
   if (getAlertmanagerConfig(context.runtime.config) === undefined) return;
-  while (!done.aborted) {
+  await repeatInBackground(context.runtime.ports.clock, 0, done, async () => {
     const failure = listSilenceChanges(context).length === 0 ? undefined : await tryReconcile(context, true);
     // If Alertmanager does not respond, the renewal is retried sooner. Alertmanager may be restarting and may have lost the silences, which
     // must be recreated before it sends its first notifications.
-    await context.runtime.ports.clock.sleep(failure?.kind === 'silent' ? retryDelayMs : renewalIntervalMs, done);
-  }
+    return failure?.kind === 'silent' ? retryDelayMs : renewalIntervalMs;
+  });
 }
 
 function getState({ perRun }: RunContext): SilenceState {
@@ -125,23 +127,22 @@ function getLeaseMs(context: RunContext): number {
  */
 async function waitForAlertsToResolve(changes: readonly SilenceChange[], context: RunContext): Promise<void> {
   if (changes.length === 0) return;
-  const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + resolveTimeoutMs;
-  for (let failures = 0; failures < maxAttempts && clock.elapsed() < untilMs && !context.stop.aborted;) {
+  let failures = 0;
+  const isWorthWaiting = async (): Promise<boolean> => {
     try {
       const client = connectToAlertmanager(context.runtime);
       const [alerts, existing] = [await client.listAlerts(), await client.listUnexpiredSilences()];
       const getSinceMs = (change: SilenceChange) => context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0;
-      if (!changes.some((change) => hidesDisruptionAlert(change.silences, getSinceMs(change), existing, alerts))) return;
+      return changes.some((change) => hidesDisruptionAlert(change.silences, getSinceMs(change), existing, alerts));
     } catch (error) {
       // An Alertmanager error is not reported here. The caller tries to end the silences next, and warns if that fails too.
       if (!(error instanceof WebServiceError)) throw error;
-      if (error.kind === 'refused' || isKnownToFail(context)) return;
-      failures++;
+      return error.kind !== 'refused' && !isKnownToFail(context) && ++failures < maxAttempts;
     }
-    if (['pause', 'stop'].includes(await context.readControlRequest())) return;
-    await clock.sleep(resolvePollMs, context.stop);
-  }
+  };
+  const poll = async (): Promise<PollResult<void>> =>
+    (await isWorthWaiting()) ? { waitingFor: 'the silenced alerts to resolve', onTimeout: () => undefined } : { value: undefined };
+  await waitUntil({ purpose: 'optional', timeoutMs: resolveTimeoutMs, pollMs: resolvePollMs, poll }, context);
 }
 
 /**
@@ -152,12 +153,12 @@ async function waitForAlertsToResolve(changes: readonly SilenceChange[], context
  */
 async function reconcileOrWarn(what: string, context: RunContext): Promise<boolean> {
   // An Alertmanager that is known to be down must not delay every step with retries.
-  const attempts = isKnownToFail(context) ? 1 : maxAttempts;
-  let failure = await tryReconcile(context);
-  for (let attempt = 1; attempt < attempts && failure?.kind === 'silent' && !context.stop.aborted; attempt++) {
-    await context.runtime.ports.clock.sleep(retryDelayMs, context.stop);
-    failure = await tryReconcile(context);
-  }
+  let attemptsLeft = isKnownToFail(context) ? 1 : maxAttempts;
+  const poll = async (): Promise<PollResult<WebServiceError | undefined>> => {
+    const error = await tryReconcile(context);
+    return error?.kind === 'silent' && --attemptsLeft > 0 ? { waitingFor: 'Alertmanager', onTimeout: () => error } : { value: error };
+  };
+  const failure = await waitUntil({ purpose: 'report', timeoutMs: Number.POSITIVE_INFINITY, pollMs: retryDelayMs, poll }, context);
   if (failure === undefined) {
     // Only the warning about silences that could not be ended is withdrawn. A warning about silences that could not be created stays,
     // because it explains any alerts that were sent in the meantime.

@@ -18,7 +18,7 @@ import { formatList } from '../../model/text/format.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
-import { getPollIntervalMs } from '../steps/waiting.ts';
+import { defaultMaxPollMs, waitUntil, type PendingPoll, type PollResult } from '../steps/wait.ts';
 
 const pollMs = 500;
 const localCommandTimeoutMs = 2 * 60_000;
@@ -72,21 +72,24 @@ async function startUnit(execution: HookExecution, context: RunContext): Promise
 }
 
 async function waitForHookExecution(execution: HookExecution, context: RunContext): Promise<HookCompletion> {
-  const { clock } = context.runtime.ports;
   const hostShell = getLocalShell(context);
   const unit = hookUnitName(context.state().run, execution.number);
-  const beganMs = clock.elapsed();
-  while ((await retryLocalCommand(execution, context, () => runQuery(hostShell, unitStateQuery(unit)))).kind === 'working') {
-    if (context.stop.aborted) throw new ProcessStoppedError();
-    const waitedMs = clock.elapsed() - beganMs;
-    if (waitedMs > execution.timeoutMs + 2 * hookUnitGraceMs)
+  const running: PendingPoll<void> = {
+    waitingFor: formatHookTitle(execution),
+    onTimeout: () => {
       throw new PauseError('hook.failed', {
         what: `${formatHookTitle(execution)} has timed out, and systemd cannot stop it`,
         seen: `${unit} is still running`,
         next: (retry) => `on ${context.hosts.own}: systemctl status ${unit}; once it has ended: ${retry}`,
       });
-    await clock.sleep(getPollIntervalMs(waitedMs, pollMs), context.stop);
-  }
+    },
+  };
+  const poll = async (): Promise<PollResult<void>> => {
+    const { kind } = await retryLocalCommand(execution, context, () => runQuery(hostShell, unitStateQuery(unit)));
+    return kind === 'working' ? running : { value: undefined };
+  };
+  const timeoutMs = execution.timeoutMs + 2 * hookUnitGraceMs;
+  await waitUntil({ purpose: 'completion', timeoutMs, pollMs, maxPollMs: defaultMaxPollMs, createStopError, poll }, context);
   const completion = await retryLocalCommand(execution, context, () => runQuery(hostShell, hookCompletionQuery(unit)));
   await context.record({ type: 'hook.ended', number: execution.number, ...completion });
   if (completion.leftovers.length > 0)
@@ -106,22 +109,27 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
  * @throws PauseError if the errors persist until the timeout.
  * @throws ProcessStoppedError if this process is stopped.
  */
-export async function retryLocalCommand<T>(call: HookCall, context: RunContext, attempt: () => Promise<T>): Promise<T> {
-  const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + localCommandTimeoutMs;
-  for (;;) {
+export function retryLocalCommand<T>(call: HookCall, context: RunContext, attempt: () => Promise<T>): Promise<T> {
+  const poll = async (): Promise<PollResult<T>> => {
     try {
-      return await attempt();
+      return { value: await attempt() };
     } catch (error) {
       if (!isTransientError(error)) throw error;
-      if (context.stop.aborted) throw new ProcessStoppedError();
-      if (clock.elapsed() >= untilMs)
-        throw new PauseError('hook.failed', {
-          what: `${formatHookTitle(call)} could not be run`,
-          seen: error.message,
-          next: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
-        });
-      await clock.sleep(localRetryDelayMs, context.stop);
+      return {
+        waitingFor: formatHookTitle(call),
+        onTimeout: () => {
+          throw new PauseError('hook.failed', {
+            what: `${formatHookTitle(call)} could not be run`,
+            seen: error.message,
+            next: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
+          });
+        },
+      };
     }
-  }
+  };
+  return waitUntil({ purpose: 'completion', timeoutMs: localCommandTimeoutMs, pollMs: localRetryDelayMs, createStopError, poll }, context);
+}
+
+function createStopError(): Error {
+  return new ProcessStoppedError();
 }

@@ -26,14 +26,14 @@ import {
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
 import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import { CancelRequestedError, createUserRequestedPauseError, ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { executeHookCommand, findLastHookExecution, retryLocalCommand } from './execute-hook.ts';
+import { waitUntil, type PollResult } from '../steps/wait.ts';
 
 const minRetryDelayMs = 15_000;
 const maxRetryDelayMs = 120_000;
-const controlPollMs = 5000;
 
 /**
  * Runs the "before" commands of the hooks that apply to a machine or to the whole run, in the order of the configuration. A command is
@@ -116,12 +116,12 @@ async function retryFailedAfterHooks(hook: string, subject: HookSubject, context
  * @throws ProcessStoppedError, CancelRequestedError, or a PauseError if a user asks for a pause.
  */
 export async function runAfterHooks(
-  getOutcome: (subject: HookSubject) => DisruptionOutcome | undefined,
+  getOutcome: (subject: HookSubject) => Promise<DisruptionOutcome | undefined> | DisruptionOutcome | undefined,
   context: RunContext,
 ): Promise<readonly PauseError[]> {
   const failures: PauseError[] = [];
   for (const call of listDueAfterCalls(context).reverse()) {
-    const outcome = getOutcome(call.subject);
+    const outcome = await getOutcome(call.subject);
     if (outcome === undefined || (outcome === 'paused' && !isDueAtPause(call, context))) continue;
     try {
       // While the run is pausing, the command is not retried. Retries would delay the pause, and the command runs again after the resume.
@@ -226,34 +226,27 @@ async function assertProgramTrusted(call: HookCall, context: RunContext): Promis
 }
 
 /** Runs a hook's command, and repeats it for up to `retryMs` while its exit code requests a retry. Any other failure pauses the run. */
-async function runUntilVerdict(call: HookCall, retryMs: number, context: RunContext): Promise<void> {
+function runUntilVerdict(call: HookCall, retryMs: number, context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  for (;;) {
+  let isRetry = false;
+  const poll = async (): Promise<PollResult<void>> => {
+    if (isRetry) await assertProgramTrusted(call, context);
+    isRetry = true;
     const completion = await executeHookCommand(call, context);
     const verdict = judgeHookResult(completion.result);
-    if (verdict === 'proceed') return;
-    const waitedMs = clock.elapsed() - beganMs;
-    if (verdict === 'stop' || waitedMs >= retryMs) throw createHookPause(call, completion, retryMs);
-    await sleepUnlessInterrupted(
-      call,
-      Math.min(Math.max(minRetryDelayMs, Math.round(waitedMs / 4)), maxRetryDelayMs, retryMs - waitedMs),
-      context,
-    );
-    await assertProgramTrusted(call, context);
-  }
-}
-
-async function sleepUnlessInterrupted(call: HookCall, ms: number, context: RunContext): Promise<void> {
-  const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + ms;
-  while (clock.elapsed() < untilMs) {
-    const request = await context.readControlRequest();
-    if (request === 'stop') throw new CancelRequestedError(`the run was cancelled while waiting for ${formatHookTitle(call)}`);
-    if (request === 'pause') throw createUserRequestedPauseError(`it was waiting for ${formatHookTitle(call)}`);
-    if (context.stop.aborted) throw new ProcessStoppedError();
-    await clock.sleep(Math.min(controlPollMs, untilMs - clock.elapsed()), context.stop);
-  }
+    if (verdict === 'proceed') return { value: undefined };
+    if (verdict === 'stop' || retryMs === 0) throw createHookPause(call, completion, retryMs);
+    return {
+      waitingFor: formatHookTitle(call),
+      afterMs: Math.min(Math.max(minRetryDelayMs, Math.round((clock.elapsed() - beganMs) / 4)), maxRetryDelayMs),
+      onTimeout: () => {
+        throw createHookPause(call, completion, retryMs);
+      },
+    };
+  };
+  const createStopError = () => new ProcessStoppedError();
+  return waitUntil({ purpose: 'precondition', timeoutMs: retryMs, pollMs: minRetryDelayMs, createStopError, poll }, context);
 }
 
 function createHookPause(call: HookCall, completion: HookCompletion, retryMs: number): PauseError {

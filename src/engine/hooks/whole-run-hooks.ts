@@ -4,6 +4,7 @@ import type { HealthProblem } from '../../model/run/health.ts';
 import { formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
 import type { RunContext } from '../run-context.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from './run-hooks.ts';
+import { ignoringControlRequests } from '../lifecycle/control-requests.ts';
 
 /**
  * Runs the "before" commands of the hooks that are configured with `for: run`.
@@ -24,7 +25,7 @@ export async function runHooksBeforeRun(context: RunContext): Promise<void> {
  * @throws ProcessStoppedError if this process is stopped.
  */
 export async function runHooksAfterRun(outcome: DisruptionOutcome, outer: RunContext): Promise<void> {
-  const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
+  const context = ignoringControlRequests(outer);
   await warnAboutFailedHooks(await runAfterHooks(({ kind }) => (kind === 'run' ? outcome : undefined), context), context);
 }
 

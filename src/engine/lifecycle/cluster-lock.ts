@@ -21,9 +21,11 @@ import { getNodeBootId, type ClusterLockHolder, type ClusterState } from '../../
 import type { Clock } from '../../ports/clock.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import type { Runtime } from '../runtime.ts';
-import { retryTransientErrors, type RetryOptions } from '../steps/waiting.ts';
+import { retryTransientErrors, type RetryOptions } from '../steps/retry.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { findForeignDrainLock } from '../../model/run/lost-drain.ts';
+import { createWaitContext, waitForDuration, waitUntil, type PollResult } from '../steps/wait.ts';
+import { repeatInBackground } from '../steps/background.ts';
 
 export interface ClusterLock {
   /**
@@ -62,13 +64,13 @@ export async function acquireClusterLock(
   runtime: Runtime,
   cluster: ClusterState,
   { run, manualNode }: Pick<ClusterLockHolder, 'run' | 'manualNode'>,
-  retry: Pick<RetryOptions, 'timeoutMs' | 'stop' | 'next' | 'onLongWait'>,
+  retry: Pick<RetryOptions, 'timeoutMs' | 'next' | 'onLongWait'> & { readonly stop: AbortSignal },
 ): Promise<ClusterLockAttemptResult> {
   const { shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
   const what = 'cannot acquire the cluster lock';
   return retryTransientErrors(
-    { ...retry, clock, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
+    { ...retry, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
       const holder = (await findDrainHolder(localShell, cluster, run)) ?? (await tryAcquire(localShell, clock, run));
       if (holder !== undefined) return { kind: 'busy', holder };
@@ -81,6 +83,7 @@ export async function acquireClusterLock(
       });
       return { kind: 'taken', lock: createLockHandle(localShell, run) };
     },
+    createWaitContext(clock, { stop: retry.stop }),
   );
 }
 
@@ -111,16 +114,17 @@ export async function keepClusterLockAlive(
   done: AbortSignal,
   onLost: (holder: string) => void,
 ): Promise<void> {
-  while (!done.aborted) {
-    await clock.sleep(refreshIntervalMs, done);
-    if (done.aborted) return;
+  await repeatInBackground(clock, refreshIntervalMs, done, async () => {
     try {
       const holder = await lock.refresh();
-      if (holder !== undefined) return onLost(holder);
+      if (holder === undefined) return refreshIntervalMs;
+      onLost(holder);
+      return undefined;
     } catch (error) {
       if (!isTransientError(error)) throw error;
+      return refreshIntervalMs;
     }
-  }
+  });
 }
 
 /** The holder's file protects a drained node even if the lock directory is gone. It is read again only if the cluster state leaves doubt. */
@@ -147,19 +151,18 @@ async function tryAcquire(localShell: HostShell, clock: Clock, run: string): Pro
     return undefined;
   }
   await expireStaleClusterLock(localShell);
-  await clock.sleep(expiryDelayMs);
+  await waitForDuration(expiryDelayMs, createWaitContext(clock));
   if ((await takeFolder(localShell)) === 'taken') return undefined;
   return holder === 'free' ? 'another node (name not recorded yet)' : formatLockHolder(holder);
 }
 
 /** Waits briefly for the lock holder's name, which the holder writes only after creating the lock directory. */
-async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<ClusterLockHolder | 'free'> {
-  const until = clock.elapsed() + holderNameTimeoutMs;
-  for (;;) {
+function waitForHolderName(localShell: HostShell, clock: Clock): Promise<ClusterLockHolder | 'free'> {
+  const poll = async (): Promise<PollResult<ClusterLockHolder | 'free'>> => {
     const holder = await runQuery(localShell, clusterLockHolderQuery);
-    if (holder !== 'free' || clock.elapsed() >= until) return holder;
-    await clock.sleep(pollMs);
-  }
+    return holder === 'free' ? { waitingFor: "the lock holder's name", onTimeout: () => holder } : { value: holder };
+  };
+  return waitUntil({ purpose: 'report', timeoutMs: holderNameTimeoutMs, pollMs, poll }, createWaitContext(clock));
 }
 
 async function tryRefresh(localShell: HostShell): Promise<boolean> {

@@ -1,6 +1,6 @@
 /**
  * Handles control requests, which ask an active run to pause or stop. A request is stored in a file so that it survives a crash. The run
- * reads the file before each step.
+ * reads the file before each step, during each wait, and right before each disruption.
  */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -84,16 +84,60 @@ export async function clearControlRequest(store: StateStore): Promise<void> {
   await store.remove(path);
 }
 
+/** The part of a run's context that reads requests. An active run sees `cancel` as `stop`. */
+export interface ControlRequestReader {
+  readonly readControlRequest: () => Promise<Exclude<ControlRequest, 'cancel'> | 'nothing'>;
+}
+
+/**
+ * Ends the current work if a user has asked the run to pause or stop.
+ *
+ * @param position - Describes how far the run has got.
+ * @throws PauseError or CancelRequestedError.
+ */
+export async function throwIfPauseOrCancelRequested(position: string, context: ControlRequestReader): Promise<void> {
+  const request = await context.readControlRequest();
+  if (request === 'pause') throw createUserRequestedPauseError(position);
+  if (request === 'stop') throw new CancelRequestedError(`cancelled; ${position}`);
+}
+
+export async function isPauseOrCancelRequested(context: ControlRequestReader): Promise<boolean> {
+  return ['pause', 'stop'].includes(await context.readControlRequest());
+}
+
 /**
  * Pauses the run before it starts on the next machine, if a user has asked for that.
  *
  * @throws PauseError if a user asked for a pause between two machines.
  */
-export async function pauseBetweenMachinesIfRequested(
-  next: string,
-  { readControlRequest: read }: { readonly readControlRequest: () => Promise<ControlRequest | 'nothing'> },
-): Promise<void> {
-  if ((await read()) === 'pause-between') throw createUserRequestedPauseError(`no machine is being patched; the next one is ${next}`);
+export async function pauseBetweenMachinesIfRequested(next: string, context: ControlRequestReader): Promise<void> {
+  if ((await context.readControlRequest()) === 'pause-between')
+    throw createUserRequestedPauseError(`no machine is being patched; the next one is ${next}`);
+}
+
+/** Returns a context for work that undoes changes because the run is already pausing or ending, which no request can interrupt. */
+export function ignoringControlRequests<C extends ControlRequestReader>(context: C): C {
+  return { ...context, readControlRequest: () => Promise.resolve('nothing') };
+}
+
+/** Returns a context for work that restores service, which a user can pause but not cancel. */
+export function ignoringCancellation<C extends ControlRequestReader>(context: C): C {
+  return replacingRequest('stop', 'nothing', context);
+}
+
+/** Returns a context for the time before a machine's turn, in which `pause --after-node` takes effect at once. */
+export function betweenMachines<C extends ControlRequestReader>(context: C): C {
+  return replacingRequest('pause-between', 'pause', context);
+}
+
+function replacingRequest<C extends ControlRequestReader>(from: ControlRequest, to: 'nothing' | 'pause', context: C): C {
+  return {
+    ...context,
+    readControlRequest: async () => {
+      const request = await context.readControlRequest();
+      return request === from ? to : request;
+    },
+  };
 }
 
 const callerPath = 'asked-by';

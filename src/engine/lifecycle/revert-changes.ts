@@ -13,6 +13,7 @@ import {
   sendRefusal,
   readPauseOrCancelRequestUser,
   readRefusalReason,
+  ignoringControlRequests,
 } from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { executeStep } from '../steps/execute-step.ts';
@@ -80,8 +81,7 @@ export async function revertTemporaryChanges(changes: readonly TemporaryChange[]
  * @param isResumable - If true, a `ProcessStoppedError` is rethrown so that a later process reverts the rest.
  */
 export async function executeRevertSteps(steps: readonly Step[], outer: RunContext, isResumable = false): Promise<void> {
-  // Requests to pause or stop are ignored while changes are being reverted.
-  const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
+  const context = ignoringControlRequests(outer);
   if (steps.length === 0) return;
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
   for (const step of steps) {

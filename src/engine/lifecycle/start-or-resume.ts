@@ -42,11 +42,12 @@ import {
 } from '../runtime.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
-import { retryTransientErrors } from '../steps/waiting.ts';
+import { retryTransientErrors } from '../steps/retry.ts';
 import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
 import { readAndClearUndrainRequest, withUndrainAdvice } from './undrain-request.ts';
 import { releaseLockOfEndedDrain } from './lost-drain.ts';
+import { createWaitContext } from '../steps/wait.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -359,7 +360,6 @@ async function waitForClusterAndLock(
   const { deadlines } = runtime.config;
   const { node } = journal.state;
   const wait = {
-    clock: runtime.ports.clock,
     timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
     stop,
     onLongWait: ({ what, seen, next }: PauseReason) =>
@@ -369,6 +369,7 @@ async function waitForClusterAndLock(
   const initialState = await retryTransientErrors(
     { ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
     () => runtime.stages.nodes.discover(runtime),
+    createWaitContext(runtime.ports.clock, { stop }),
   );
   const next = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
   return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, next }) };

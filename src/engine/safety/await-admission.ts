@@ -14,7 +14,6 @@ import type { ClusterHold } from '../../model/cluster/hold.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { StateStore } from '../../ports/store.ts';
 import { readApprovedPlan } from '../planning/approval.ts';
 import type { RunOptions } from '../lifecycle/execute-run.ts';
 import { readClusterHoldForScheduledRun } from './cluster-hold.ts';
@@ -27,7 +26,7 @@ import { generateRunId } from '../journal/stored-runs.ts';
 import { savePlanByDigest } from '../planning/saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from './time-left.ts';
-import { getPollIntervalMs } from '../steps/waiting.ts';
+import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../steps/wait.ts';
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 
 interface Observation {
@@ -44,6 +43,8 @@ export type RunStartDecision =
   | ({ readonly kind: 'blocked' } & Observation)
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   | { readonly kind: 'wait-cancelled' };
+
+const cancelled: RunStartDecision = { kind: 'wait-cancelled' };
 
 const pollMs = 10_000;
 /** Each check uses about one CPU second on every node, so the interval grows to this limit during a long wait. */
@@ -74,15 +75,24 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
   const { findings: initial } = observation;
   if (!initial.some(isBlockingFinding) && listRequestedAcceptances(trigger).some((id) => !initial.some((finding) => finding.id === id)))
     observation = await observeWithPlan(runtime, options, observation);
-  for (;;) {
-    let verdict = decide({ findings: observation.findings });
-    if (verdict.kind === 'undecided' && triggerRequiresPlanApproval(trigger, runtime.config)) {
-      observation = await observeWithPlan(runtime, options, observation);
-      verdict = decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store) });
+  const judge = async (): Promise<RunAdmissionVerdict> => {
+    const verdict = decide({ findings: observation.findings });
+    if (verdict.kind !== 'undecided' || !triggerRequiresPlanApproval(trigger, runtime.config)) return verdict;
+    observation = await observeWithPlan(runtime, options, observation);
+    return decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store) });
+  };
+  const isCancelled = async () => options.stop.aborted || (await readControlRequest(store)) !== 'nothing';
+  const poll = async (): Promise<PollResult<RunStartDecision>> => {
+    if (reported !== undefined) {
+      const early = decide({ hold: await readClusterHoldForScheduledRun(trigger, runtime) });
+      if (early.kind === 'held') return { value: early };
+      observation = await observeAgain(runtime, options, observation);
     }
-    if (trigger.kind === 'timer' && (await isCancelled(store, options.stop))) return giveUp(store, { kind: 'wait-cancelled' });
-    if (verdict.kind === 'blocked') return { ...observation, kind: 'blocked', findings: verdict.findings };
-    if (verdict.kind !== 'wait') return { ...observation, kind: 'begin', approved: getRequestedDigest(trigger, observation.plan) };
+    const verdict = await judge();
+    if (trigger.kind === 'timer' && (await isCancelled())) return { value: cancelled };
+    if (verdict.kind === 'blocked') return { value: { ...observation, kind: 'blocked', findings: verdict.findings } };
+    if (verdict.kind !== 'wait')
+      return { value: { ...observation, kind: 'begin', approved: getRequestedDigest(trigger, observation.plan) } };
 
     if (verdict.isTransient) transientMs = clock.elapsed();
     const reasons = verdict.findings.map(({ what }) => what).join('; ');
@@ -93,12 +103,18 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
     }
     // A problem that was found during planning can only be rechecked by refreshing all package lists, so the longest interval is used.
     const intervalMs = observation.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
-    await sleepUnlessCancelled(runtime, Math.min(verdict.remainingMs, intervalMs), options.stop);
-    if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
-    const early = decide({ hold: await readClusterHoldForScheduledRun(trigger, runtime) });
-    if (early.kind === 'held') return giveUp(store, early);
-    observation = await observeAgain(runtime, options, observation);
+    return { waitingFor: reasons, afterMs: Math.min(verdict.remainingMs, intervalMs), onTimeout: () => cancelled };
+  };
+  // The admission gate sets the time limit. A pause request also cancels the wait, because no run exists yet that could be paused.
+  const decision = await waitUntil(
+    { purpose: 'optional', timeoutMs: Number.POSITIVE_INFINITY, pollMs, poll },
+    createWaitContext(clock, { stop: options.stop, readControlRequest: async () => ((await isCancelled()) ? 'stop' : 'nothing') }),
+  );
+  if (decision.kind === 'held' || decision.kind === 'wait-cancelled') {
+    await clearControlRequest(store);
+    await clearLastStartAttempt(store);
   }
+  return decision;
 }
 
 function getRequestedDigest(trigger: RunTrigger, plan: Plan | undefined): string | undefined {
@@ -143,21 +159,4 @@ async function observeWithPlan(
   const isFullPlan = trigger.kind === 'timer' && only.length === 0 && runtime.onlyStages === undefined;
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan ? findings : undefined);
   return { run, snapshot: cluster, findings, plan };
-}
-
-async function sleepUnlessCancelled({ ports: { store, clock } }: Runtime, ms: number, stop: AbortSignal): Promise<void> {
-  const untilMs = clock.elapsed() + ms;
-  while (clock.elapsed() < untilMs && !(await isCancelled(store, stop)))
-    await clock.sleep(Math.min(pollMs, untilMs - clock.elapsed()), stop);
-}
-
-/** A pause request also cancels the wait, because no run exists yet that could be paused. */
-async function isCancelled(store: StateStore, stop: AbortSignal): Promise<boolean> {
-  return stop.aborted || (await readControlRequest(store)) !== 'nothing';
-}
-
-async function giveUp(store: StateStore, decision: RunStartDecision): Promise<RunStartDecision> {
-  await clearControlRequest(store);
-  await clearLastStartAttempt(store);
-  return decision;
 }

@@ -7,7 +7,7 @@
  * silences must therefore check the journal for what it has already done.
  */
 import type { Config } from '../../config/schema.ts';
-import { listMachinesDisruptedByStep, mayInterruptNodeGuests, toDisruptedGuest } from '../../gates/disrupted-machines.ts';
+import { listMachinesDisruptedByStep, toDisruptedGuest } from '../../gates/disrupted-machines.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { getStepKindWithoutStage, isMachineStep, type Step } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';
@@ -17,10 +17,14 @@ import { runAfterHooks, runBeforeHooks, tryBeforeHooksForRollback, warnAboutFail
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
-import { retryTransientErrors } from '../steps/waiting.ts';
+import { retryTransientErrors } from '../steps/retry.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { HookSubject } from '../../model/run/hook.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { ignoringControlRequests } from '../lifecycle/control-requests.ts';
+import { getStepDisruption } from '../../model/plan/step-disruption.ts';
+import { waitUntil, type PollResult } from '../steps/wait.ts';
+import { hasGuestRecovered } from './recovery-gate.ts';
 
 const maxClusterStateAgeMs = 60_000;
 const guestNameTimeoutMs = 60_000;
@@ -56,9 +60,19 @@ async function onDisruptionsEnd(
   // An "after" hook can take a long time, during which a machine that has not recovered must be able to alert.
   const getUnsuccessfulOutcome = (turn: string) => (getOutcome(turn) === 'success' ? undefined : getOutcome(turn));
   if (context.state().loans.some(({ kind }) => kind === 'hook')) await endSilences(getUnsuccessfulOutcome, context);
-  const failures = await runAfterHooks((subject) => (subject.kind === 'run' ? undefined : getOutcome(subject.turn)), context);
+  const getHookOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> => {
+    const outcome = subject.kind === 'run' ? undefined : getOutcome(subject.turn);
+    return outcome === 'success' ? getOutcomeAfterSuccessfulTurn(subject, context) : outcome;
+  };
+  const failures = await runAfterHooks(getHookOutcome, context);
   await endSilences(getOutcome, context);
   return failures;
+}
+
+/** A turn can end successfully although one of the guests that it stopped has not recovered. */
+async function getOutcomeAfterSuccessfulTurn(subject: HookSubject, context: RunContext): Promise<DisruptionOutcome> {
+  const vmid = subject.kind === 'guest' ? subject.guest?.vmid : undefined;
+  return vmid === undefined || (await hasGuestRecovered(vmid, context)) ? 'success' : 'failed';
 }
 
 /**
@@ -71,8 +85,9 @@ async function onDisruptionsEnd(
 export async function beginStepDisruptions(step: Step, context: RunContext): Promise<boolean> {
   const { config } = context.runtime;
   if (!areDisruptionsObserved(config)) return false;
-  const isStale = mayInterruptNodeGuests(step) && context.getClusterStateAgeMs() > maxClusterStateAgeMs;
-  const needsGuests = mayInterruptNodeGuests(step) || (isMachineStep(step) && (step.guest ?? step.dependants) !== undefined);
+  const { guests } = getStepDisruption(step);
+  const isStale = guests !== undefined && !isMachineStep(step) && context.getClusterStateAgeMs() > maxClusterStateAgeMs;
+  const needsGuests = guests !== undefined || (isMachineStep(step) && step.guest !== undefined);
   if (isStale || (needsGuests && !context.getClusterState().guests.known)) await waitForGuestList(context);
   let hasWaited = false;
   for (const machine of listMachinesDisruptedByStep(step, context.getClusterState(), context.state().plan, config))
@@ -83,11 +98,13 @@ export async function beginStepDisruptions(step: Step, context: RunContext): Pro
 /**
  * Creates the silences and runs the "before" hooks for a guest that is about to be stopped while a node is patched. This covers guests that
  * were not foreseen when the step began, such as a guest that has been started since then, or a guest that is moved back after a pause.
+ *
+ * @returns True if a hook ran, which makes earlier answers stale.
  */
-export async function beginGuestDisruption(guest: GuestFacts, turn: string, context: RunContext): Promise<void> {
+export async function beginGuestDisruption(guest: GuestFacts, turn: string, context: RunContext): Promise<boolean> {
   const { config } = context.runtime;
-  if (areDisruptionsObserved(config))
-    await onDisruptionBegins(await waitForGuestName(toDisruptedGuest(guest, turn, config), context), context);
+  if (!areDisruptionsObserved(config)) return false;
+  return onDisruptionBegins(await waitForGuestName(toDisruptedGuest(guest, turn, config), context), context);
 }
 
 /**
@@ -108,7 +125,7 @@ export function endTurnDisruptions(turn: string, outcome: DisruptionOutcome, con
  * @throws ProcessStoppedError if this process is stopped.
  */
 export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 'cancelled'): Promise<void> {
-  const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
+  const context = ignoringControlRequests(outer);
   await warnAboutFailedHooks(await onDisruptionsEnd((turn) => outcome ?? getTurnOutcome(turn, context), context), context);
 }
 
@@ -119,11 +136,14 @@ export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 
  * @throws ProcessStoppedError if this process is stopped.
  */
 export async function endDisruptionsOfEvacuatedGuests(outer: RunContext): Promise<void> {
-  const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
+  const context = ignoringControlRequests(outer);
   const down = listVmidsAwaitingStart(context.state().loans);
   await endSilences(() => 'paused', context);
-  const isRunning = (subject: HookSubject) => subject.kind === 'guest' && down.every((vmid) => vmid !== subject.guest?.vmid);
-  await warnAboutFailedHooks(await runAfterHooks((subject) => (isRunning(subject) ? 'success' : undefined), context), context);
+  const getOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> =>
+    subject.kind === 'guest' && down.every((vmid) => vmid !== subject.guest?.vmid)
+      ? getOutcomeAfterSuccessfulTurn(subject, context)
+      : undefined;
+  await warnAboutFailedHooks(await runAfterHooks(getOutcome, context), context);
 }
 
 /** Returns whether the finished update of a node or machine succeeded or failed. `turn` is the display name of that node or machine. */
@@ -136,26 +156,24 @@ export function getTurnOutcome(turn: string, context: RunContext): DisruptionOut
  * Waits briefly for a guest's name if it is missing. Proxmox VE takes the name from the status reports of the guest's node, so it is
  * unavailable for some seconds after the local node has booted.
  */
-async function waitForGuestName(machine: DisruptedMachine, context: RunContext): Promise<DisruptedMachine> {
-  const { config, ports } = context.runtime;
-  const untilMs = ports.clock.elapsed() + guestNameTimeoutMs;
-  while (machine.name === '' && ports.clock.elapsed() < untilMs && !context.stop.aborted) {
-    const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === machine.guest?.vmid);
-    if (guest !== undefined && guest.name !== '') return toDisruptedGuest(guest, machine.turn, config);
-    await ports.clock.sleep(guestNamePollMs, context.stop);
-    await waitForGuestList(context);
-  }
-  return machine;
+function waitForGuestName(machine: DisruptedMachine, context: RunContext): Promise<DisruptedMachine> {
+  const poll = async (waitedMs: number): Promise<PollResult<DisruptedMachine>> => {
+    if (machine.name !== '') return { value: machine };
+    if (waitedMs >= guestNamePollMs) await waitForGuestList(context);
+    const guest = valueOrDefault(context.getClusterState().guests, []).find(
+      ({ vmid, name }) => vmid === machine.guest?.vmid && name !== '',
+    );
+    if (guest !== undefined) return { value: toDisruptedGuest(guest, machine.turn, context.runtime.config) };
+    return { waitingFor: `the name of ${machine.title}`, onTimeout: () => machine };
+  };
+  return waitUntil({ purpose: 'report', timeoutMs: guestNameTimeoutMs, pollMs: guestNamePollMs, poll }, context);
 }
 
 async function waitForGuestList(context: RunContext): Promise<void> {
-  const wait = {
-    clock: context.runtime.ports.clock,
+  const retry = {
     timeoutMs: minutesToMs(context.runtime.config.deadlines.rejoin),
-    stop: context.stop,
     what: 'cannot determine which guests will be interrupted',
     next: 'check the cluster with pvecm status, then: proxroll resume',
-    onLongWait: () => Promise.resolve(),
   };
-  await retryTransientErrors(wait, async () => unwrapQueryResultOrThrow((await context.refreshClusterState()).guests));
+  await retryTransientErrors(retry, async () => unwrapQueryResultOrThrow((await context.refreshClusterState()).guests), context);
 }

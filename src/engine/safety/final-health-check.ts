@@ -22,7 +22,7 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
   const observedAtMs = ports.clock.elapsed();
   const down = new Set(listDownNodesAndGuests(observed, context.state().loans).map(({ subject }) => subject));
   const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
-  const unresponsive = await waitForRecovery(targets, timeoutMs, context);
+  const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs }, context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   return {
     after: unresponsive.length === 0 ? after : { elsewhere: [], oldQemu: [], ...after, unresponsive },

@@ -2,7 +2,7 @@
  * Records which health probes each guest passes before its restart, and makes the run wait until the guest passes the same probes again.
  */
 import { findPostRestartHealthProblem, type ProbeResult } from '../../gates/recovery.ts';
-import { formatShortList, formatDuration } from '../../model/text/format.ts';
+import { formatShortList } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { formatHealthProblem, type GuestHealthBaseline, type HealthProblem } from '../../model/run/health.ts';
@@ -10,12 +10,12 @@ import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
 import type { RunContext } from '../run-context.ts';
-import { createUserRequestedPauseError, CancelRequestedError } from '../lifecycle/control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { listGuestProbes, probeGuest } from './guest-probes.ts';
-import { retractRunWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
-import { getPollIntervalMs, retryTransientErrors } from '../steps/waiting.ts';
+import { defaultMaxPollMs, waitUntil, type PollResult, type Wait } from '../steps/wait.ts';
+import { retryTransientErrors } from '../steps/retry.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 
 export interface RecoveryProbeTarget {
   readonly subject: string;
@@ -26,6 +26,7 @@ export interface RecoveryProbeTarget {
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
 const pollMs = 5000;
+const baselineAttempts = 3;
 const baselineTimeoutMs = 2 * 60_000;
 /** Most guests boot within this time. */
 const warnAfterMs = 2 * 60_000;
@@ -38,29 +39,49 @@ const warnAfterMs = 2 * 60_000;
  * @throws PauseError if a guest's node cannot be queried.
  */
 export async function recordGuestHealthBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
-  const { config, ports } = context.runtime;
+  const { config } = context.runtime;
   const recorded = new Set(getBaselines(turn, context).map(({ vmid }) => vmid));
   const candidates = guests.filter((guest) => !recorded.has(guest.vmid) && listGuestProbes(guest, config).length > 0);
   const baselines = await mapLimited(candidates, async (guest): Promise<GuestHealthBaseline> => {
     const named = { vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) };
-    const wait = {
-      clock: ports.clock,
+    const retry = {
       timeoutMs: baselineTimeoutMs,
-      stop: context.stop,
       what: `${named.title} cannot be checked before its restart`,
       next: `on ${guest.node}: qm agent ${guest.vmid} ping; then: proxroll resume`,
-      onLongWait: () => Promise.resolve(),
     };
-    const { results, address } = await retryTransientErrors(wait, () =>
-      probeGuest(named, listGuestProbes(guest, config), undefined, context),
-    );
-    return {
-      ...named,
-      probes: results.filter(({ failure }) => failure === undefined).map(({ name }) => name),
-      ...omitUndefined({ address }),
+    let address: string | undefined;
+    const listPassing = async (probes: readonly string[]): Promise<readonly string[]> => {
+      const probed = await retryTransientErrors(retry, () => probeGuest(named, probes, address, context), context);
+      address = probed.address ?? address;
+      return probed.results.flatMap(({ name, failure }) => (failure === undefined ? [name] : []));
     };
+    const probes = await listProbesPassingAtBaseline(listGuestProbes(guest, config), listPassing, context);
+    return { ...named, probes, ...omitUndefined({ address }) };
   });
   if (baselines.length > 0) await context.record({ type: 'guests.probed', turn, guests: baselines });
+}
+
+/**
+ * Returns the probes that pass at least once in a few attempts. A probe that is missing from a baseline is never required again, so a
+ * single timeout on a busy machine must not remove it.
+ *
+ * @param listPassing - Runs the given probes, and returns those that pass.
+ */
+export function listProbesPassingAtBaseline(
+  probes: readonly string[],
+  listPassing: (probes: readonly string[]) => Promise<readonly string[]>,
+  context: RunContext,
+): Promise<readonly string[]> {
+  let failing = probes;
+  let attempts = 0;
+  const poll = async (): Promise<PollResult<readonly string[]>> => {
+    const passed = await listPassing(failing);
+    failing = failing.filter((probe) => !passed.includes(probe));
+    const value = probes.filter((probe) => !failing.includes(probe));
+    if (failing.length === 0 || ++attempts === baselineAttempts) return { value };
+    return { waitingFor: `a health probe to pass: ${failing.join(', ')}`, onTimeout: () => value };
+  };
+  return waitUntil({ purpose: 'precondition', timeoutMs: Number.POSITIVE_INFINITY, pollMs, poll }, context);
 }
 
 function getBaselines(turn: string, context: RunContext): readonly GuestHealthBaseline[] {
@@ -80,23 +101,13 @@ export async function waitForRestartedGuestsOrPause(
   context: RunContext,
   stoppedVmids: readonly number[] = [],
 ): Promise<void> {
-  const { clock } = context.runtime.ports;
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
   const ignored = [...context.state().acceptedDown, ...stoppedVmids];
   const baselines = getBaselines(turn, context).filter(({ vmid }) => !ignored.includes(vmid));
-  const beganMs = clock.elapsed();
-  let warning: WarningEvent | undefined;
-  const problems = await waitForRecovery(buildGuestRecoveryProbeTargets(baselines, context), timeoutMs, context, async (open) => {
-    const waitedFor = open.map(formatHealthProblem).join('; ');
-    const request = await context.readControlRequest();
-    if (request === 'stop') throw new CancelRequestedError(`the run was cancelled while waiting for ${waitedFor}`);
-    if (request === 'pause' || context.stop.aborted) throw createUserRequestedPauseError(`it waited for ${waitedFor}`);
-    if (warning !== undefined || clock.elapsed() - beganMs < warnAfterMs) return;
-    const what = `the run will wait up to ${formatDuration(timeoutMs)} for restarted guests: ${waitedFor}`;
-    warning = { type: 'warned', subject: turn, what, next: 'check their consoles' };
-    await context.record(warning);
-  });
-  if (problems.length === 0) return retractRunWarning(warning, 'its guests answer again', context);
+  const notice = { subject: turn, afterMs: warnAfterMs, cleared: 'its guests answer again' };
+  const targets = buildGuestRecoveryProbeTargets(baselines, context);
+  const problems = await waitForRecovery(targets, { purpose: 'precondition', timeoutMs, notice }, context);
+  if (problems.length === 0) return;
   const silent = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
   const [does, it] = silent.length === 1 ? ['does', 'it'] : ['do', 'them'];
   throw new PauseError('guest.unresponsive', {
@@ -126,29 +137,42 @@ export function buildGuestRecoveryProbeTargets(
 }
 
 /**
- * Probes the targets until all have recovered, the timeout expires, or the process is stopped.
+ * Returns false if a guest that the run has stopped or restarted is not back in service. A guest that the user has accepted as down, by
+ * resuming the run, is probed again, because it may have been repaired during the pause.
+ */
+export async function hasGuestRecovered(vmid: number, context: RunContext): Promise<boolean> {
+  const { loans, acceptedDown, baselines } = context.state();
+  if (listVmidsAwaitingStart(loans).includes(vmid)) return false;
+  if (!acceptedDown.includes(vmid)) return true;
+  const own = baselines.flatMap(({ guests }) => guests.filter((guest) => guest.vmid === vmid));
+  const [target] = buildGuestRecoveryProbeTargets(own, context);
+  return target !== undefined && (await findProblem(target)) === undefined;
+}
+
+/**
+ * Probes the targets until all have recovered or the wait ends.
  *
- * @param onWait - Called before each wait, and may end the waiting by throwing.
  * @returns The problems that remain.
  */
-export async function waitForRecovery(
+export function waitForRecovery(
   targets: readonly RecoveryProbeTarget[],
-  timeoutMs: number,
+  wait: Pick<Wait<unknown>, 'purpose' | 'timeoutMs' | 'notice'>,
   context: RunContext,
-  onWait?: (problems: readonly HealthProblem[]) => Promise<void>,
 ): Promise<readonly HealthProblem[]> {
-  const { clock } = context.runtime.ports;
-  const beganMs = clock.elapsed();
-  for (let open = targets; ;) {
-    const verdicts = await mapLimited(open, async (target) => findPostRestartHealthProblem({ ...target, observed: await observe(target) }));
+  let open = targets;
+  const poll = async (): Promise<PollResult<readonly HealthProblem[]>> => {
+    const verdicts = await mapLimited(open, findProblem);
     const problems = verdicts.flatMap((problem) => problem ?? []);
-    const waitedMs = clock.elapsed() - beganMs;
-    if (problems.length === 0 || waitedMs >= timeoutMs) return problems;
-    await onWait?.(problems);
-    if (context.stop.aborted) return problems;
+    if (problems.length === 0) return { value: problems };
     open = open.filter((_, index) => verdicts[index] !== undefined);
-    await clock.sleep(getPollIntervalMs(waitedMs, pollMs), context.stop);
-  }
+    const waitingFor = `restarted guests: ${problems.map(formatHealthProblem).join('; ')}`;
+    return { waitingFor, advice: 'check their consoles', onTimeout: () => problems };
+  };
+  return waitUntil({ ...wait, pollMs, maxPollMs: defaultMaxPollMs, poll }, context);
+}
+
+async function findProblem(target: RecoveryProbeTarget): Promise<HealthProblem | undefined> {
+  return findPostRestartHealthProblem({ ...target, observed: await observe(target) });
 }
 
 async function observe(target: RecoveryProbeTarget): Promise<QueryResult<readonly ProbeResult[]>> {

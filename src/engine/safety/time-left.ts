@@ -26,13 +26,8 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
   const state = context.state();
   const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
   const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
+  assertWindowOpen(`${machine} was not started`, context);
   const window = getConfiguredWindowStatus(config, nowMs);
-  if (window.kind === 'closed')
-    throw new PauseError('window.closed', {
-      what: `${machine} was not started: no maintenance window is open`,
-      seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-      next: nextWindowHint,
-    });
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
       what: `${machine} was not started: it would not finish before the maintenance window closes`,
@@ -47,6 +42,25 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       seen: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
       next: 'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
+}
+
+/**
+ * Pauses the run until the next maintenance window, unless one is open.
+ *
+ * @param consequence - Says what the closed window prevents.
+ * @throws PauseError with the code `window.closed`.
+ */
+export function assertWindowOpen(consequence: string, { runtime: { config, ports } }: RunContext): void {
+  const window = getConfiguredWindowStatus(config, ports.clock.now());
+  if (window.kind === 'closed')
+    throw createNextWindowPause(
+      `${consequence}: no maintenance window is open`,
+      `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
+    );
+}
+
+export function createNextWindowPause(what: string, seen: string): PauseError {
+  return new PauseError('window.closed', { what, seen, next: nextWindowHint });
 }
 
 function formatRoughDuration(ms: number): string {

@@ -3,6 +3,7 @@ import { formatDuration } from '../../model/text/format.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
 import { hostReachableAgainMessage, retractRunWarning, type WarningEvent } from './unresponsive-hosts.ts';
+import { startTimer } from './background.ts';
 
 /** The delay before the warning. A timer triggers the warning, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;
@@ -19,8 +20,8 @@ export function startSlowStepStartWarningTimer({ node }: Step, context: RunConte
   const timer = new AbortController();
   let reason = 'it may be overloaded';
   let warning: WarningEvent | undefined;
-  const warned = context.runtime.ports.clock.sleep(warnAfterMs, timer.signal).then(async () => {
-    if (timer.signal.aborted) return;
+  const warned = startTimer(context.runtime.ports.clock, warnAfterMs, timer.signal).then(async (isDue) => {
+    if (!isDue) return;
     const what = `the run has waited ${formatDuration(warnAfterMs)} for this machine to respond, and cannot start the next step yet: ${reason}`;
     warning = { type: 'warned', subject: node, what, next: `check the load and the console of ${node}` };
     await context.record(warning);

@@ -18,14 +18,15 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
   /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
   remember?(step: S, context: RunContext): Promise<R>;
   /**
-   * Lists what currently depends on the machine. The list is empty if the machine has already restarted. The executor calls this before
-   * each attempt to decide whether the machine may be taken down, so every step that reboots, restarts, shuts down or rolls back must
-   * implement it.
+   * Lists what currently depends on the machines that the step takes down. The list is empty if they have already restarted. The executor
+   * calls this before each attempt, so every step for which `isGatedStep` is true must implement it.
    */
   dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]>;
+  /** Repeats the checks that came before the step, if its start was delayed by more than a minute. */
+  recheck?(step: S, context: RunContext): Promise<unknown>;
   /**
    * Performs the step. It is called again after a transient error if `probe` says that the goal is not reached, so it must be safe to
-   * repeat.
+   * repeat. If it waits before it disrupts anything, it must call `confirmStepAllowed` after the wait.
    *
    * @throws PauseError if an administrator has to decide how to continue.
    */
@@ -64,8 +65,11 @@ export type StepProbeResult =
    * delays the next probe.
    */
   | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
-  /** The step failed with a transient error, and should be retried after `afterMs` if it has attempts left. */
-  | (PendingStepStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number });
+  /**
+   * The step should be retried after `afterMs` if it has attempts left. `underWay` means that the attempt has to finish operations that are
+   * in progress, so it runs even after a request to pause or outside a maintenance window.
+   */
+  | (PendingStepStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number; readonly underWay?: boolean });
 
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function createPauseOnTimeoutHandler(

@@ -25,6 +25,9 @@ export function unwrapQueryResultOrThrow<T>(result: QueryResult<T>): T {
 /** A query failed before the step changed anything, so the failure does not use up one of the step's attempts. */
 export class StepNotStartedError extends UnreadableStateError {}
 
+/** A step was about to act, but one of its conditions no longer holds. The executor waits for them again. */
+export class StepNotAllowedError extends StepNotStartedError {}
+
 export function isTransientError(error: unknown): error is Error {
   return (
     (error instanceof ShellError && error.kind !== 'dry-run') ||

@@ -9,6 +9,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type Argv, type Host, type Shell } from '../../ports/shell.ts';
 import type { RunContext } from '../run-context.ts';
+import { startTimer } from './background.ts';
 
 export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
 
@@ -101,7 +102,7 @@ export function wrapShellToAbortQueriesOnStop(inner: Shell, stop: AbortSignal, c
       let timer: AbortController | undefined;
       const countDown = (): void => {
         timer = new AbortController();
-        void clock.sleep(graceMs, timer.signal).then(() => {
+        void startTimer(clock, graceMs, timer.signal).then(() => {
           reject(new ShellError('no-answer', name, argv, 'aborted because the run was asked to stop'));
         }, reject);
       };

@@ -18,8 +18,10 @@ export interface StepKindProperties {
    */
   readonly usuallyS?: number;
   readonly work: StepCategory;
-  /** True if the step returns a node to normal operation, so it still runs after a cancellation was requested. */
+  /** True if the step brings a machine back into service, so it still runs after a cancellation and outside a maintenance window. */
   readonly restoresNode?: true;
+  /** True if the step changes nothing and only waits for a precondition, so a request to pause or cancel ends it at once. */
+  readonly onlyWaits?: true;
   /** True if the step runs as a transient systemd unit, which continues even if proxroll stops. */
   readonly runsDetached?: true;
 }

@@ -24,7 +24,7 @@ import {
   checkAndClearRemoteJobFinished,
   stopWatchingRemoteJob,
   type RemoteJobWaitResult,
-} from '../../engine/steps/waiting.ts';
+} from '../../engine/steps/remote-jobs.ts';
 import type { PerRunState } from '../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepProbeResult } from '../../engine/steps/step-handler.ts';

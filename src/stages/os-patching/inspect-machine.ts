@@ -70,6 +70,7 @@ import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribu
 import { suggestGuestAccessFix, noSystemdFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
 import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
+import { createWaitContext, waitUntil, type PollResult } from '../../engine/steps/wait.ts';
 
 export type MachineInspection =
   /** The machine can be patched. The `restart` field lists the reasons why the machine already needs a restart. */
@@ -140,18 +141,26 @@ export async function inspectMachine(
   const { guest } = machine;
   if (guest?.config.known === true && guest.config.value.isWindows === true) return skipMachine('it runs Windows', 'use Windows Update');
   const host = getMachineConnectionTarget(machine, cluster, config);
-  for (let tries = 1; ; tries++) {
+  let isFirstTry = true;
+  const poll = async (): Promise<PollResult<MachineInspection>> => {
     const beganMs = ports.clock.elapsed();
     try {
-      return await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) });
+      return { value: await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) }) };
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
-      if (tries === 1 && isWorthRetrying(error, ports.clock.elapsed() - beganMs)) continue;
-      if (stop?.aborted !== false || !(await isBooting(error, host, ports)))
-        return skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
-      await ports.clock.sleep(5_000, stop);
+      const skipped = skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
+      const pending = { waitingFor: machine.title, onTimeout: () => skipped };
+      const mayRetryAtOnce = isFirstTry && isWorthRetrying(error, ports.clock.elapsed() - beganMs);
+      isFirstTry = false;
+      if (mayRetryAtOnce) return { ...pending, afterMs: 0 };
+      return stop?.aborted === false && (await isBooting(error, host, ports)) ? pending : { value: skipped };
     }
-  }
+  };
+  // `isBooting` limits the wait, by the guest's uptime.
+  return waitUntil(
+    { purpose: 'report', timeoutMs: Number.POSITIVE_INFINITY, pollMs: 5000, poll },
+    createWaitContext(ports.clock, omitUndefined({ stop })),
+  );
 }
 
 function skipMachine(why: string, lift?: string, system?: OsRelease): MachineInspection {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getPollIntervalMs } from '../../../src/engine/steps/waiting.ts';
+import { getPollIntervalMs } from '../../../src/engine/steps/wait.ts';
 import { runScenario } from '../../../sim/scenario/runner.ts';
 import { runProxrollAgent } from '../../sim/scenario-agent.ts';
 import { readSweepScenario } from '../../sweep-scenarios.ts';

@@ -21,6 +21,7 @@ import { shutdownGracePeriodMs } from '../../pve/migration/guest-operation.ts';
 import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 type GuestStoppedChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
 
@@ -95,7 +96,9 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     run: async (step, _memo, context) => {
       const { run } = context.state();
       await recordGuestHealthBaselines(step.node, listDependantFacts(step, context), context);
-      for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
+      const guests = await locateDependants(step, context);
+      await confirmStepAllowed(step, context);
+      for (const { kind, vmid, title, node, isDown } of guests) {
         if (isDown) continue;
         const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
         // The change is recorded for every request, because its time is the start of the wait for the guest.

@@ -11,6 +11,9 @@ import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { getStorageServerDriver } from '../server-drivers.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -60,7 +63,7 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
       // The server's activity is checked again, because the run may have been paused since the server was last seen idle.
-      await waitUntilClear(step, context, () => describeActivity(step, context));
+      if (await waitUntilClear(step, context, () => describeActivity(step, context))) await confirmStepAllowed(step, context);
       const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
       const back = createMachineStep(
         getStepStageName(step),
@@ -116,28 +119,35 @@ export function wrapStepWithStorageServerOffline(inner: MachineStepHandler): Mac
 
 async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
   await takeStorageServerOfflineHandler.run(step, {}, context);
-  await waitUntilClear(step, context, async () => {
+  const hasWaited = await waitUntilClear(step, context, async () => {
     const result = await takeStorageServerOfflineHandler.probe(step, {}, context);
     return result.yes ? undefined : result.seen;
   });
+  if (hasWaited) await confirmStepAllowed(step, context);
 }
 
 /**
  * Waits until nothing prevents the step from continuing.
  *
  * @param findBlocker Describes what the step is still waiting for, or returns `undefined` when the wait is over.
+ * @returns True if the step had to wait.
  * @throws PauseError if the wait takes longer than `deadlines.drain`.
- * @throws ProcessStoppedError
+ * @throws ProcessStoppedError or CancelRequestedError.
  */
-async function waitUntilClear(step: MachineStep, context: RunContext, findBlocker: () => Promise<string | undefined>): Promise<void> {
-  const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + context.runtime.config.deadlines.drain * 60_000;
-  for (;;) {
-    const seen = await findBlocker();
-    if (seen === undefined) return;
-    if (context.stop.aborted) throw new ProcessStoppedError(step);
-    const { code, reason } = takeStorageServerOfflineHandler.onTimeout(step, seen);
-    if (clock.elapsed() > untilMs) throw new PauseError(code, reason);
-    await clock.sleep(pollMs, context.stop);
-  }
+function waitUntilClear(step: MachineStep, context: RunContext, findBlocker: () => Promise<string | undefined>): Promise<boolean> {
+  let hasWaited = false;
+  const poll = async (): Promise<PollResult<boolean>> => {
+    const blocker = await findBlocker();
+    if (blocker === undefined) return { value: hasWaited };
+    hasWaited = true;
+    return {
+      waitingFor: `${step.node} to be idle: ${blocker}`,
+      onTimeout: () => {
+        const { code, reason } = takeStorageServerOfflineHandler.onTimeout(step, blocker);
+        throw new PauseError(code, reason);
+      },
+    };
+  };
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.drain);
+  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs, createStopError: () => new ProcessStoppedError(step), poll }, context);
 }

@@ -74,7 +74,14 @@ export const pauseOnBusyStorageServerTimeout = createPauseOnTimeoutHandler(
 );
 
 export const waitForIdleStorageServerHandler = defineMachineStep(
-  { deadlineKeys: ['drain'], attempts: 'other', awaited: 'backups and clients to finish', usuallyS: 65, work: 'settings of the cluster' },
+  {
+    deadlineKeys: ['drain'],
+    attempts: 'other',
+    awaited: 'backups and clients to finish',
+    onlyWaits: true,
+    usuallyS: 65,
+    work: 'settings of the cluster',
+  },
   {
     run: () => Promise.resolve(),
     probe: async (step, _memo, context) => {

@@ -8,6 +8,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { waitForDuration } from '../../../engine/steps/wait.ts';
 
 /** The published state of a storage can be this old, because nodes update it only every ten seconds. */
 const storageStatusLagMs = 15_000;
@@ -23,7 +24,7 @@ export async function classifyGuestStartFailure(
 ): Promise<PauseError> {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const wereStoragesActive = await areStoragesActive(step, context);
-  await context.runtime.ports.clock.sleep(storageStatusLagMs, context.stop);
+  await waitForDuration(storageStatusLagMs, context);
   const isDamaged = isStartFailureCausedByUpgrade({
     kind: guest.kind,
     namesHostProblem: isStartFailureCausedByHost(log),

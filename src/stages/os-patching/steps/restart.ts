@@ -149,7 +149,6 @@ export const restartMachineHandler = defineMachineStep(
     awaited: 'the machine to come back from its restart',
     usuallyS: 60,
     work: 'reboots',
-    restoresNode: true,
   },
   {
     remember: async (step, context) => {

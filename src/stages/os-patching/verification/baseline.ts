@@ -50,6 +50,7 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
       deadlineKeys: ['drain'],
       attempts: 'other',
       awaited: 'other tasks on the guest to finish',
+      onlyWaits: true,
       usuallyS: 5,
       work: 'settings of the cluster',
     },

@@ -108,6 +108,7 @@ export async function readBaseline(
   const answers = await listPassingServiceChecks(
     step,
     { addresses: valueOrDefault(facts.addresses, []), ports: valueOrDefault(ports, []) },
+    isFirstReading,
     context,
   );
   const readable = Object.fromEntries(lists.flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));

@@ -25,6 +25,7 @@ export function buildMachineFinalHealthProbe({ node, steps: [step] }: MachinePla
       const answers = await listPassingServiceChecks(
         step,
         { addresses: valueOrDefault(addresses, []), ports: getListRecordedBeforePatching(step, 'ports', context) ?? [] },
+        false,
         context,
       );
       return [

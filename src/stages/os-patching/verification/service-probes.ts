@@ -7,6 +7,7 @@ import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { listProbesPassingAtBaseline } from '../../../engine/safety/recovery-gate.ts';
 
 const dnsTransports = ['udp', 'tcp'] as const;
 const formatDnsProbeName = (transport: (typeof dnsTransports)[number]): string => `DNS over ${transport.toUpperCase()}`;
@@ -22,22 +23,26 @@ export function isDnsServer({ ports }: Pick<MachineAddressesAndPorts, 'ports'>):
   return ports.some((socket) => socket.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(socket));
 }
 
-export async function listPassingServiceChecks(
+/** @param isBaseline - If true, a failed probe is repeated, because the result decides what is required after the upgrade. */
+export function listPassingServiceChecks(
   step: MachineStep,
   endpoints: MachineAddressesAndPorts,
-  { runtime }: RunContext,
+  isBaseline: boolean,
+  context: RunContext,
 ): Promise<readonly string[]> {
+  const { ports } = context.runtime;
   const [address] = endpoints.addresses;
-  const names = address === undefined || !isDnsServer(endpoints) ? [] : dnsTransports;
-  const passing = await Promise.all([
-    ...getConfiguredServiceChecks(step, runtime).map(async (check) =>
-      (await probeServiceAndGetFailure(check, address, runtime.ports)) === undefined ? [check.text] : [],
-    ),
-    ...names.map(async (transport) =>
-      (await isDnsServerResponding(address ?? '', transport, runtime.ports)) ? [formatDnsProbeName(transport)] : [],
-    ),
-  ]);
-  return passing.flat();
+  const transports = address === undefined || !isDnsServer(endpoints) ? [] : dnsTransports;
+  const probes = new Map<string, () => Promise<boolean>>();
+  for (const check of getConfiguredServiceChecks(step, context.runtime))
+    probes.set(check.text, async () => (await probeServiceAndGetFailure(check, address, ports)) === undefined);
+  for (const transport of transports)
+    probes.set(formatDnsProbeName(transport), () => isDnsServerResponding(address ?? '', transport, ports));
+  const listPassing = async (names: readonly string[]): Promise<readonly string[]> => {
+    const passed = await Promise.all(names.map(async (name) => probes.get(name)?.()));
+    return names.filter((_name, index) => passed[index] === true);
+  };
+  return isBaseline ? listProbesPassingAtBaseline([...probes.keys()], listPassing, context) : listPassing([...probes.keys()]);
 }
 
 export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<RunContext['runtime'], 'config'>): readonly ServiceCheck[] {

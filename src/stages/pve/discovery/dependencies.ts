@@ -10,7 +10,7 @@ import {
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -18,6 +18,9 @@ import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks } from './backup-servers.ts';
 import { isGuestUp } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
+import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
+import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
+import type { Step } from '../../../model/plan/step.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
 
@@ -32,9 +35,7 @@ export async function readStorageDependencies(
   context: RunContext,
   fresh?: ClusterState,
 ): Promise<Dependencies> {
-  const cached = context.getClusterState();
-  const mayHaveMissedServer = cached.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
-  if (!mayHaveMissedServer && machines.every((machine) => listStoragesServedByMachine(machine, cached).length === 0)) return [];
+  if (!machines.some((machine) => mayServeStorage(machine, context.getClusterState()))) return [];
   const observed = fresh ?? (await refreshClusterState(context)).snapshot;
   const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
   const consumers: string[] = [];
@@ -45,6 +46,11 @@ export async function readStorageDependencies(
     if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
   }
   return [knownValue({ kind: 'storage', consumers })];
+}
+
+function mayServeStorage(machine: MachineIdentity, cluster: ClusterState): boolean {
+  const mayHaveMissedServer = cluster.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
+  return mayHaveMissedServer || listStoragesServedByMachine(machine, cluster).length > 0;
 }
 
 function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
@@ -74,10 +80,34 @@ export async function readQuorumDependencyOnQdevice(context: RunContext): Promis
 /** Decides whether a drain may shut this guest down or restart it elsewhere, given the backup tasks and storages that depend on it. */
 export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<MachineDowntimeVerdict> {
   if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
+  return assessMachineDowntime(await readGuestDependencies(guest, cluster, context));
+}
+
+/** Reads what depends on the guests that the HA manager restarts for this step. Nothing is queried unless HA manages a server. */
+export async function readDependenciesOfDisruptedGuests(step: Step, context: RunContext): Promise<Dependencies> {
+  const { config } = context.runtime;
+  const cached = context.getClusterState();
+  const isServer = (guest: GuestFacts) =>
+    findMachineConfigByVmid(config, guest.vmid)?.[1].kind === 'pbs' || mayServeStorage(guestToMachineIdentity(guest), cached);
+  if (cached.guests.known && !cached.guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined && isServer(guest)))
+    return [];
+  const { snapshot: cluster } = await refreshClusterState(context);
+  const dependencies: QueryResult<MachineDependency>[] = [];
+  for (const guest of listGuestsDisruptedByStep(step, cluster, context.state().plan, config))
+    dependencies.push(...(await readGuestDependencies(guest, cluster, context)).map((one) => nameProvider(one, guest)));
+  return dependencies;
+}
+
+function nameProvider(dependency: QueryResult<MachineDependency>, guest: GuestFacts): QueryResult<MachineDependency> {
+  const provider = formatGuestTitle(guest);
+  return dependency.known ? knownValue({ ...dependency.value, provider }) : unknownValue(`${provider}: ${dependency.why}`);
+}
+
+async function readGuestDependencies(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<Dependencies> {
   const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];
-  return assessMachineDowntime([
+  return [
     ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
     ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
-  ]);
+  ];
 }

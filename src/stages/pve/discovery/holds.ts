@@ -8,6 +8,7 @@ import type { Host } from '../../../ports/shell.ts';
 import { readClusterHold } from '../../../engine/safety/cluster-hold.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
+import { startTimer } from '../../../engine/steps/background.ts';
 
 /** The timeout is short because `proxroll status` must not hang. */
 const holdTimeoutMs = 5000;
@@ -45,9 +46,11 @@ async function readNodeHold(host: Host, { ports, config }: Pick<Runtime, 'ports'
       return { node: host.name, known: false, why: error.message };
     },
   );
-  const timeout = ports.clock
-    .sleep(holdTimeoutMs, answered.signal)
-    .then((): HoldStatus => ({ node: host.name, known: false, why: `${host.name} does not answer` }));
+  const timeout = startTimer(ports.clock, holdTimeoutMs, answered.signal).then((): HoldStatus => ({
+    node: host.name,
+    known: false,
+    why: `${host.name} does not answer`,
+  }));
   try {
     return await Promise.race([query, timeout]);
   } finally {

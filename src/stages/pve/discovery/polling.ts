@@ -4,7 +4,7 @@
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import { getPollIntervalMs } from '../../../engine/steps/wait.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { pmxcfsVersionQuery } from '../clients/tasks.ts';
 
@@ -25,18 +25,6 @@ export async function readPmxcfsVersion(context: RunContext): Promise<string | u
 
 export async function hasPmxcfsChanged(before: string | undefined, context: RunContext): Promise<boolean> {
   return before !== undefined && (await readPmxcfsVersion(context)) !== before;
-}
-
-/** Waits until a cluster file has changed since `before`, for at most `timeoutMs`. */
-export async function waitForPmxcfsChange(before: string | undefined, timeoutMs: number, context: RunContext): Promise<void> {
-  const { clock } = context.runtime.ports;
-  const endMs = clock.elapsed() + timeoutMs;
-  for (;;) {
-    const remainingMs = endMs - clock.elapsed();
-    if (remainingMs <= 0 || context.stop.aborted) return;
-    await clock.sleep(before === undefined ? remainingMs : Math.min(1000, remainingMs), context.stop);
-    if (await hasPmxcfsChanged(before, context)) return;
-  }
 }
 
 /** Describes the last poll of all guests. Times are values of the monotonic `clock.elapsed()`. */

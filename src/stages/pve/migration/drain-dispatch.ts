@@ -23,7 +23,13 @@ import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-st
 import { assessGuestRestart } from '../discovery/dependencies.ts';
 import { hasGuestWaitedTooLong, isGuestUnlockedAndRetryDue, addFailedMoveAttempt, type MigrationStepState } from './mover.ts';
 import { getMigrationBlockersByNode, type MigrationPreconditionCache } from './precondition-cache.ts';
-import { startGuestOperation, findGuestTemporaryChange, recordGuestStopped, getActiveGuestMoves } from './guest-operation.ts';
+import {
+  startGuestOperation,
+  findGuestTemporaryChange,
+  recordGuestStopped,
+  getActiveGuestMoves,
+  runHooksBeforeGuestOperation,
+} from './guest-operation.ts';
 import { getFirstGuestOperation, findOnlineFallbackNode, findNodeWhereStartFailed } from './offline-move-phases.ts';
 import {
   getStorageReservedForMoves,
@@ -34,6 +40,8 @@ import {
   findPlannedTargetNode,
   listPendingMovesToFreeCapacity,
 } from './reserved-capacity.ts';
+import { isPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
+import type { GuestOperation } from '../../../model/run/event.ts';
 
 export interface DrainState extends MigrationStepState<DrainStep> {
   readonly preconditions: MigrationPreconditionCache;
@@ -103,6 +111,7 @@ export async function tryEvacuateGuest(
     });
   if (await mustWaitForWork(guest, cluster, drain)) return false;
   if (method === 'shutdown') {
+    if (!(await mayBeginOperation(guest, 'shutdown', context))) return false;
     await recordShutdownRequest(guest, guest.node, context, guest.node === drain.step.node ? undefined : drain.step.node);
     await startGuestOperation(guest, 'shutdown', guest.node, context);
     return true;
@@ -129,6 +138,7 @@ export async function tryEvacuateGuest(
   drain.records.get(guest.vmid).blockedSinceMs = undefined;
   if (isTargetAtMoveLimit(choice.node, cluster, context)) return false;
   const operation = getFirstGuestOperation(method, guest);
+  if (!(await mayBeginOperation(guest, operation, context))) return false;
   if (operation === 'halt') {
     await recordShutdownRequest(guest, getHomeNode(guest, context), context);
     await startGuestOperation(guest, operation, guest.node, context);
@@ -137,6 +147,11 @@ export async function tryEvacuateGuest(
   await recordGuestMoved(guest, choice.node, context);
   await startGuestOperation(guest, operation, choice.node, context);
   return true;
+}
+
+/** The last check before a guest is moved or stopped. If it fails, the drain's next round observes the cluster again or winds down. */
+async function mayBeginOperation(guest: GuestFacts, operation: GuestOperation, context: RunContext): Promise<boolean> {
+  return !(await runHooksBeforeGuestOperation(guest, operation, context)) && !(await isPauseOrCancelRequested(context));
 }
 
 /**
@@ -272,8 +287,10 @@ export async function tryStartMoveToFreeCapacity(
     drain.records.get(guest.vmid).isCapacityMoveRejected = true;
     return false;
   }
+  const operation = guest.kind === 'qemu' ? 'live-migration' : 'restart-migration';
+  if (!(await mayBeginOperation(guest, operation, context))) return false;
   await recordGuestMoved(guest, to, context, { sake: drain.step.node });
-  await startGuestOperation(guest, guest.kind === 'qemu' ? 'live-migration' : 'restart-migration', to, context);
+  await startGuestOperation(guest, operation, to, context);
   return true;
 }
 

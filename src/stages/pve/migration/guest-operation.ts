@@ -37,8 +37,7 @@ export const shutdownGracePeriodMs = 10 * 60_000;
 /** Journals the operation and starts its systemd unit. It does not wait for the operation to finish. */
 export async function startGuestOperation(guest: GuestFacts, how: GuestOperation, to: string, context: RunContext): Promise<void> {
   const { vmid, kind, node: from } = guest;
-  if (how === 'shutdown' || how === 'halt' || how === 'restart-migration')
-    await beginGuestDisruption(guest, findNodeInTurn(context) ?? from, context);
+  await runHooksBeforeGuestOperation(guest, how, context);
   const memory = guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {};
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
@@ -46,6 +45,16 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   if (move === undefined)
     throw new Error('internal error: the migration, shutdown or start of a guest was just recorded, but the record is missing');
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationSystemdUnit(move, context), buildOperationArgv(guest, how, to));
+}
+
+/**
+ * Creates the guest's silences and runs its "before" hooks, if the operation interrupts the guest.
+ *
+ * @returns True if a hook ran. The reasons for the operation are then stale, so the caller must observe the cluster again.
+ */
+export async function runHooksBeforeGuestOperation(guest: GuestFacts, how: GuestOperation, context: RunContext): Promise<boolean> {
+  const interrupts = how === 'shutdown' || how === 'halt' || how === 'restart-migration';
+  return interrupts && beginGuestDisruption(guest, findNodeInTurn(context) ?? guest.node, context);
 }
 
 /**

@@ -16,6 +16,7 @@ import { listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
 import { readMigrationFailureCause, readFailedMigrationTasks, getHaServicesBeforeMaintenance } from './ha-drain.ts';
+import { assessGuestRestart } from '../discovery/dependencies.ts';
 
 /** Requests are repeated after this delay, because the HA manager silently ignores a request that it cannot carry out. */
 const haRequestRetryMs = 60_000;
@@ -104,6 +105,9 @@ export async function requestHaMoveToOriginalNode(
   const now = ports.clock.elapsed();
   const record = records.get(vmid);
   if (record.haMoveRequestedAtMs !== undefined && now - record.haMoveRequestedAtMs < haRequestRetryMs) return;
+  const verdict = await assessGuestRestart(guest, cluster, context);
+  if (verdict.kind === 'refuse') record.strandedReason = `${change.home}: ${verdict.why}`;
+  if (verdict.kind !== 'proceed') return;
   const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager did not move it' }, mover);
   if (failures > config.attempts.guest) {
     const obstacles = findMigrationObstacles(

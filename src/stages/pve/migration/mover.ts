@@ -8,7 +8,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { sleepUntilRemoteJobEnds, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -125,11 +125,7 @@ export const guestMoverPollIntervalMs = 1000;
  * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
  * @throws ProcessStoppedError if the process is asked to stop.
  */
-export async function moveGuests(
-  mover: MigrationStepState,
-  strategy: GuestMoverStrategy,
-  deadlineMs: number,
-): Promise<GuestMoverRoundResult> {
+export function moveGuests(mover: MigrationStepState, strategy: GuestMoverStrategy, deadlineMs: number): Promise<GuestMoverRoundResult> {
   const { step, context } = mover;
   const { clock } = context.runtime.ports;
   const { silenceMs = Number.POSITIVE_INFINITY } = getStepTimeoutAndRetryLimits(
@@ -139,7 +135,7 @@ export async function moveGuests(
   let lastResponseMs = clock.elapsed();
   let activeWarning: WarningEvent | undefined;
   let lastProgress = { key: '', state: context.state(), sinceMs: lastResponseMs };
-  for (;;) {
+  const poll = async (): Promise<PollResult<GuestMoverRoundResult>> => {
     const { error, ...result } = await catchTransientError(() => runRound(mover, strategy));
     const now = clock.elapsed();
     const state = context.state();
@@ -149,7 +145,7 @@ export async function moveGuests(
       lastResponseMs = now;
       activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
-    if (result.done || now >= deadlineMs) return result;
+    if (result.done || now >= deadlineMs) return { value: result };
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (error instanceof ShellError && now - lastResponseMs >= silenceMs)
       throw createUnresponsiveHostPause(error.host, error, `, in the middle of the step "${formatStepTitle(step.id)}"`);
@@ -167,9 +163,21 @@ export async function moveGuests(
     const hasStoppedGuest = getActiveGuestMoves(context).some(
       ({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start',
     );
-    const nextMs = hasStoppedGuest ? guestMoverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, guestMoverPollIntervalMs);
-    await sleepUntilRemoteJobEnds(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
-  }
+    const afterMs = hasStoppedGuest ? guestMoverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, guestMoverPollIntervalMs);
+    return { waitingFor: result.seen, afterMs, onTimeout: () => result };
+  };
+  // The strategy reads requests to pause or cancel, because the operations in progress have to end first.
+  return waitUntil(
+    {
+      purpose: 'completion',
+      timeoutMs: deadlineMs - clock.elapsed(),
+      pollMs: guestMoverPollIntervalMs,
+      wakesOnRemoteJob: {},
+      createStopError: () => new ProcessStoppedError(step),
+      poll,
+    },
+    context,
+  );
 }
 
 async function catchTransientError(

@@ -4,7 +4,7 @@
  * until its next scheduled attempt.
  */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
@@ -15,6 +15,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
+import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/steps/wait.ts';
 
 interface ReplicaSync {
   readonly job: string;
@@ -43,11 +44,12 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
     return evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
   });
   const timeoutMs = minutesToMs(config.deadlines.drain);
-  const unfinished = await syncReplicas(listStaleReplicas(leaving, undefined, context), timeoutMs, context, async (waitingFor) => {
-    const request = await context.readControlRequest();
-    if (request === 'stop') throw new CancelRequestedError(`asked to stop while syncing ${waitingFor}`);
-    if (request === 'pause' || context.stop.aborted) throw createUserRequestedPauseError(`the run was syncing ${waitingFor}`);
-  });
+  const unfinished = await syncReplicas(
+    listStaleReplicas(leaving, undefined, context),
+    'precondition',
+    timeoutMs,
+    betweenMachines(context),
+  );
   if (unfinished.length === 0) return;
   throw new PauseError('check.blocked', {
     what: `replication from ${node} has not finished after ${formatDuration(timeoutMs)}`,
@@ -72,7 +74,8 @@ export async function syncReplicasBeforeReturn(node: string, context: RunContext
   // The step that moves guests back also starts the guests that were shut down. If there are such guests, the syncs are not awaited, so
   // that those guests do not stay down longer.
   const hasStoppedGuests = loans.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
-  await syncReplicas(listStaleReplicas(returning, node, context), hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest), context);
+  const timeoutMs = hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest);
+  await syncReplicas(listStaleReplicas(returning, node, context), 'report', timeoutMs, context);
 }
 
 /**
@@ -102,25 +105,20 @@ function isStale(lastSyncS: number, { runtime }: RunContext): boolean {
 /**
  * Requests the syncs and waits until each has succeeded or failed.
  *
- * @param beforeSleep Runs between two polls, and may throw to end the wait.
  * @returns The syncs that had not ended when the time was up.
  */
-async function syncReplicas(
+function syncReplicas(
   syncs: readonly ReplicaSync[],
+  purpose: WaitPurpose,
   timeoutMs: number,
   context: RunContext,
-  beforeSleep?: (waitingFor: string) => Promise<void>,
 ): Promise<readonly ReplicaSync[]> {
-  const { clock } = context.runtime.ports;
-  const deadlineMs = clock.elapsed() + timeoutMs;
   let pending = syncs;
-  for (;;) {
+  const poll = async (): Promise<PollResult<readonly ReplicaSync[]>> => {
     pending = await advanceSyncs(pending, context);
-    if (pending.length === 0) return pending;
-    await beforeSleep?.(describeSyncs(pending));
-    if (clock.elapsed() >= deadlineMs || context.stop.aborted) return pending;
-    await clock.sleep(pollIntervalMs, context.stop);
-  }
+    return pending.length === 0 ? { value: [] } : { waitingFor: `the sync of ${describeSyncs(pending)}`, onTimeout: () => pending };
+  };
+  return waitUntil({ purpose, timeoutMs, pollMs: pollIntervalMs, poll }, context);
 }
 
 /**

@@ -2,21 +2,19 @@
  * Restarts the Ceph daemons that still run outdated binaries after all nodes have been patched. Only at that point is it known which nodes
  * have rebooted and therefore need no daemon restart.
  */
-import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
+import { pauseBetweenMachinesIfRequested, betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { assertEnoughTimeToPatchMachine } from '../../../engine/safety/time-left.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { listPlannedCephRestarts, type RestartCephStep } from '../../../model/plan/step.ts';
-import { runPreflightChecks } from '../checks/preflight.ts';
 import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { findNodeSkipReason } from '../plan/plan.ts';
 import { mayCephRestartHaveBegun } from '../steps/ceph-restart.ts';
-import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { admitCephRestarts } from './admit-turn.ts';
+import { waitForNodeFacts, waitForHealthyCeph } from '../steps/wait-for-checks.ts';
 
 /** A restart and the recovery after it rarely take longer than this. */
 const restartEstimateMs = 2 * 60_000;
@@ -71,14 +69,13 @@ async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], con
   const [first] = nodes;
   const wereRestartsPlanned = context.state().plan?.tracks.some(({ steps }) => listPlannedCephRestarts(steps).length > 0) === true;
   const needsHealthyCeph = wereRestartsPlanned && context.runtime.config.reboot !== 'never';
-  for (;;) {
-    let cluster = await (needsHealthyCeph ? waitForHealthyCeph(first, context) : waitForNodeFacts(first, context));
-    if (!needsHealthyCeph && planRestartsOnNodes(nodes, cluster, context).steps.length > 0)
-      cluster = await waitForHealthyCeph(first, context);
-    const silent = nodes.find((node) => !getNodeOrThrow(cluster, node).host.answered);
-    if (silent === undefined && cluster.ceph.known) return cluster;
-    await waitForNodeFacts(silent ?? first, context);
-  }
+  let cluster = await (needsHealthyCeph ? waitForHealthyCeph(first, context) : waitForNodeFacts(first, context));
+  if (!needsHealthyCeph && planRestartsOnNodes(nodes, cluster, context).steps.length > 0)
+    cluster = await waitForHealthyCeph(first, context);
+  const silent = nodes.find((node) => !getNodeOrThrow(cluster, node).host.answered);
+  if (silent === undefined && cluster.ceph.known) return cluster;
+  await waitForNodeFacts(silent ?? first, context);
+  return waitForStateToPlanFrom(nodes, context);
 }
 
 /**
@@ -90,24 +87,13 @@ async function restartUnlessSkipped(step: RestartCephStep, context: RunContext):
   const { config } = context.runtime;
   const subject = `the restart of ${formatCephDaemons(step.daemons)}`;
   await pauseBetweenMachinesIfRequested(subject, context);
-  const node = getNodeOrThrow(await waitForHealthyCeph(step.node, context), step.node);
+  const node = getNodeOrThrow(await waitForHealthyCeph(step.node, betweenMachines(context)), step.node);
   // An unreachable node is not skipped, because the restart step waits for the node to respond.
   const skipReason = node.host.answered ? findNodeSkipReason(node, config, context.state().only) : undefined;
   if (skipReason !== undefined) return `the node is ${skipReason.why}`;
   assertEnoughTimeToPatchMachine(subject, [{ what: 'restart and recovery', ms: restartEstimateMs }], context);
   await executeStep(step, context);
   return undefined;
-}
-
-/** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
-function waitForHealthyCeph(node: string, context: RunContext): Promise<ClusterState> {
-  const { config } = context.runtime;
-  const { run, loans } = context.state();
-  const listFindings = (cluster: ClusterState) =>
-    runPreflightChecks(cluster, config, { when: 'before-node', node, run, loans, reboots: true }).filter(
-      ({ check, subject }) => check === 'ceph' && subject === 'cluster',
-    );
-  return waitForChecksToPass(context, node, listFindings, 0, minutesToMs(config.deadlines.drain));
 }
 
 function countRestartedDaemons(node: string, context: RunContext): number {

@@ -15,6 +15,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 
 const pollIntervalMs = 5000;
 const readRetryTimeoutMs = 15_000;
@@ -30,18 +31,13 @@ const maxAgeMs = 15_000;
 export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRunGuestCheck | undefined> {
   const { plan, guests: moves } = context.state();
   if ((plan?.tracks.length ?? 0) === 0 && moves.length === 0) return undefined;
-  const { clock } = context.runtime.ports;
-  const beganMs = clock.elapsed();
-  for (;;) {
+  const poll = async (): Promise<PollResult<PostRunGuestCheck>> => {
     const { starting, ...after } = await observeGuests(context);
-    const timeoutMs = starting
-      ? guestAutostartTimeoutS * 1000
-      : after.unseen === undefined && after.silent === undefined
-        ? 0
-        : readRetryTimeoutMs;
-    if (clock.elapsed() - beganMs >= timeoutMs || context.stop.aborted) return after;
-    await clock.sleep(pollIntervalMs, context.stop);
-  }
+    if (starting) return { waitingFor: 'guests to start', timeoutMs: guestAutostartTimeoutS * 1000, onTimeout: () => after };
+    if (after.unseen === undefined && after.silent === undefined) return { value: after };
+    return { waitingFor: 'all nodes to answer', onTimeout: () => after };
+  };
+  return waitUntil({ purpose: 'report', timeoutMs: readRetryTimeoutMs, pollMs: pollIntervalMs, poll }, context);
 }
 
 async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & { readonly starting: boolean }> {

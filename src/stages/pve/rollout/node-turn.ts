@@ -21,6 +21,7 @@ import {
   mayBeMissingQuorumVotes,
   waitForNodeFacts,
   waitForNodeChecksToPass,
+  isRebootBlockedOnlyBySlowWork,
 } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
@@ -32,7 +33,14 @@ import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { admitNodeSteps } from '../../../engine/planning/admit-revision.ts';
 import { admitNodePlan, admitResumedSteps } from './admit-turn.ts';
-import { waitForAlertsToClear } from './wait-for-alerts.ts';
+import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
+import { findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
+import { waitForObstaclesToClear, type Obstacle } from '../../../engine/safety/obstacles.ts';
+import { findDependencyObstacle } from '../../../engine/safety/disruption-gate.ts';
+import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
+import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -73,14 +81,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
   // problems.
-  if (goesDown && mustWaitBeforePreparingReboot(node, context))
-    await waitForNodeChecksToPass(
-      node,
-      context,
-      { reboots: true },
-      freshClusterStateMaxAgeMs,
-      await getMaxWaitBeforeRebootMs(node, context),
-    );
+  if (goesDown && mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
   await executeFinalWave(node, after, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({
@@ -93,14 +94,39 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   });
 }
 
+/** If slow work outlasts the time that the maintenance window can spare, the run continues in the next window instead of needing a person. */
+async function waitBeforePreparingReboot(node: string, context: RunContext): Promise<void> {
+  const maxWaitMs = await getMaxWaitBeforeRebootMs(node, context);
+  try {
+    await waitForNodeChecksToPass(node, context, { reboots: true }, freshClusterStateMaxAgeMs, maxWaitMs);
+  } catch (error) {
+    const isCutShort = maxWaitMs < minutesToMs(context.runtime.config.deadlines.drain) && isRebootBlockedOnlyBySlowWork(node, context);
+    if (!isCutShort || !(error instanceof PauseError) || error.code !== 'check.blocked') throw error;
+    throw createNextWindowPause(`${node} was not rebooted: too little of the maintenance window is left`, error.reason.what);
+  }
+}
+
 /** Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again. */
 export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
   for (const steps of groupConcurrentSteps(after.steps)) {
     if (steps.some(({ id, kind }) => kind === 'return' && context.state().steps.get(id)?.status === 'waiting'))
       await syncReplicasBeforeReturn(node, context);
+    for (const step of steps) if (step.kind === 'maintenance-off') await endMaintenanceAloneIfBlocked(step, context);
     await executeStepsConcurrently(steps, context);
   }
   await waitForRestartedGuestsOrPause(node, context);
+}
+
+/**
+ * Ending HA maintenance can be held back for hours, if the HA manager would restart a container that is in use. The return of the guests
+ * would time out beside it, so the step then runs on its own, after the stopped guests have been started.
+ */
+async function endMaintenanceAloneIfBlocked(step: Step, context: RunContext): Promise<void> {
+  if (context.state().steps.get(step.id)?.status === 'done' || (await findDependencyObstacle(step, {}, context)) === undefined) return;
+  const isStoppedHere = (change: TemporaryChange) =>
+    (change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === step.node;
+  await revertTemporaryChanges(context.state().loans.filter(isStoppedHere), context);
+  await executeStep(step, context);
 }
 
 /** Groups the steps that run in parallel once the node is back: ending HA maintenance, removing old kernels and returning guests. */
@@ -129,13 +155,15 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
  * Waits until the node's safety checks pass and no blocking alert fires in Alertmanager. Either wait can take hours, so the checks are
  * repeated whenever the run had to wait for an alert.
  */
-export async function waitForChecksAndAlerts(node: string, context: RunContext): Promise<ClusterState> {
-  const { config, ports } = context.runtime;
-  for (let beganMs: number | undefined; ;) {
-    const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
-    beganMs ??= ports.clock.elapsed();
-    if (!(await waitForAlertsToClear(node, beganMs, context))) return cluster;
-  }
+export async function waitForChecksAndAlerts(node: string, outer: RunContext): Promise<ClusterState> {
+  const context = betweenMachines(outer);
+  const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
+  const findObstacle = async (): Promise<Obstacle | undefined> => {
+    const obstacle = await findAlertObstacle(false, context);
+    if (obstacle !== undefined) await assertEnoughTimeToPatchNode(node, context);
+    return obstacle;
+  };
+  return (await waitForObstaclesToClear(node, findObstacle, context)) ? waitForChecksAndAlerts(node, outer) : cluster;
 }
 
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {

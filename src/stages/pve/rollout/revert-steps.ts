@@ -115,10 +115,10 @@ function listStableNodes(state: RunState): ReadonlySet<string> {
   return new Set(steps.map(({ step }) => step.node).filter((node) => busy.every(({ step }) => step.node !== node)));
 }
 
-/** Returns whether the final safety checks or the node itself refused the reboot. */
+/** Returns whether the reboot was held back before it was requested, or refused by the node. */
 function wasRebootRefused({ id, kind }: Step, { paused }: RunState): boolean {
   if (kind !== 'reboot' || paused?.step !== id) return false;
-  return paused.code === 'reboot.refused' || getPauseCodeProperties(paused.code).gate === true;
+  return ['reboot.refused', 'window.closed', 'asked'].includes(paused.code) || getPauseCodeProperties(paused.code).gate === true;
 }
 
 /** Returns the machine that has to be back before the guest can start again. */

@@ -3,7 +3,7 @@ import { formatDpkgRepairCommands, listPackagesInDpkgAudit, wasDpkgBusyDuringAud
 import { runQuery } from '../../../clients/core/query.ts';
 import { isSameBootIgnoringSoftReboots } from '../../../clients/linux/host.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
-import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
@@ -13,11 +13,11 @@ import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { formatDuration } from '../../../model/text/format.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { getHostFacts } from '../discovery/node-selectors.ts';
 import { listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 
 const pollMs = 10_000;
 
@@ -55,29 +55,24 @@ export async function waitUntilReadyToUndrain(node: string, before: NodeHealthBa
 
 /** The administrator may have only just switched the node on, so it gets as much time as a reboot. */
 async function waitUntilNodeIsUp(node: string, context: RunContext): Promise<void> {
-  const { clock } = context.runtime.ports;
-  const timeoutMs = minutesToMs(context.runtime.config.deadlines.reboot);
-  const deadlineMs = clock.elapsed() + timeoutMs;
-  let hasWarned = false;
-  for (;;) {
+  const poll = async (): Promise<PollResult<void>> => {
     const why = await findReasonNodeIsDown(node, context);
-    if (why === undefined) return retractWaitWarnings(node, context);
-    if (clock.elapsed() >= deadlineMs)
-      throw new PauseError('undrain.not-ready', {
-        what: `${node} is offline, so it stays drained`,
-        seen: why,
-        next: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
-      });
-    if (!hasWarned) {
-      hasWarned = true;
-      const what = `waiting up to ${formatDuration(timeoutMs)} for ${node} to come up: ${why}`;
-      await context.record({ type: 'warned', subject: node, what, next: formatSwitchOnAdvice(node) });
-    }
-    await clock.sleep(pollMs, context.stop);
-    const request = await context.readControlRequest();
-    if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for ${node}`);
-    if (request !== 'nothing' || context.stop.aborted) throw createUserRequestedPauseError(`the run was waiting for ${node} to come up`);
-  }
+    if (why === undefined) return { value: undefined };
+    return {
+      waitingFor: `${node} to come up: ${why}`,
+      advice: formatSwitchOnAdvice(node),
+      onTimeout: () => {
+        throw new PauseError('undrain.not-ready', {
+          what: `${node} is offline, so it stays drained`,
+          seen: why,
+          next: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
+        });
+      },
+    };
+  };
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.reboot);
+  await waitUntil({ purpose: 'precondition', timeoutMs, pollMs, notice: { subject: node, afterMs: 0 }, poll }, betweenMachines(context));
+  await retractWaitWarnings(node, context);
 }
 
 function formatSwitchOnAdvice(node: string): string {

@@ -25,6 +25,7 @@ import { osdMapQuery } from '../clients/ceph/osd-map.ts';
 import { controlCephUnits } from '../clients/ceph/units.ts';
 import { findPresentCeph } from '../discovery/node-selectors.ts';
 import { assertOsdsSafeToStop } from './ceph-noout.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 
 /** A takeover usually needs 5 s, but a standby may wait 45 s for clients to reconnect, and may have a long journal to replay. */
 const mdsTakeoverTimeoutMs = 3 * 60_000;
@@ -74,7 +75,7 @@ async function assertMonitorsSafeToStop(step: Step, monitors: readonly CephDaemo
     'mon',
     monitors.map(({ id }) => id),
   );
-  const problem = await pollUntilNoProblem(step, monitorElectionTimeoutMs, context, async () => {
+  const problem = await waitUntilNoProblem(step, monitorElectionTimeoutMs, context, async () => {
     const safety = await tryQuery(getLocalShell(context), query);
     if (!safety.known) return safety.why;
     return safety.value.safe ? undefined : safety.value.why;
@@ -90,7 +91,7 @@ async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context
   if (isServingCephFs(before, mds.id) && hasSuccessor)
     await warnIfItFails(step.node, `fail over ${formatCephDaemon(mds)}`, () => failOverCephDaemon(shell, 'mds', mds.id), context);
   // An earlier attempt may have begun a failover, so the CephFS file systems are checked even if this metadata server is no longer active.
-  const problem = await pollUntilNoProblem(step, mdsTakeoverTimeoutMs, context, async () => {
+  const problem = await waitUntilNoProblem(step, mdsTakeoverTimeoutMs, context, async () => {
     const cephFs = await tryQuery(shell, cephFsQuery);
     if (!cephFs.known) return cephFs.why;
     const degraded = listDegradedFileSystems({ cephFs: cephFs.value });
@@ -112,7 +113,7 @@ async function stopOsds(
   await context.record({ type: 'loan.taken', loan: { kind: 'osds-stopped', node, osds: ids, bootId } });
   const isStopping = await warnIfItFails(node, 'stop its OSDs', () => controlCephUnits(getHostShell(context, node), 'stop', osds), context);
   let upIds: ReadonlySet<string> | undefined;
-  const problem = await pollUntilNoProblem(step, osdStopTimeoutMs, context, async () => {
+  const problem = await waitUntilNoProblem(step, osdStopTimeoutMs, context, async () => {
     const osdMap = await tryQuery(getLocalShell(context), osdMapQuery);
     upIds = osdMap.known ? new Set(osdMap.value.osdStates.flatMap(({ id, isUp }) => (isUp ? [String(id)] : []))) : undefined;
     if (!osdMap.known) return osdMap.why;
@@ -163,20 +164,18 @@ async function warnAboutStall(node: string, problem: string, context: RunContext
  *
  * @returns The problem that remains at the timeout, or `undefined` if there is none.
  */
-async function pollUntilNoProblem(
+function waitUntilNoProblem(
   step: Step,
   timeoutMs: number,
   context: RunContext,
   findProblem: () => Promise<string | undefined>,
 ): Promise<string | undefined> {
-  const { clock } = context.runtime.ports;
-  const deadlineMs = clock.elapsed() + timeoutMs;
-  for (;;) {
+  const poll = async (): Promise<PollResult<string | undefined>> => {
     const problem = await findProblem();
     if (context.stop.aborted) throw new ProcessStoppedError(step);
-    if (problem === undefined || clock.elapsed() >= deadlineMs) return problem;
-    await clock.sleep(pollIntervalMs, context.stop);
-  }
+    return problem === undefined ? { value: undefined } : { waitingFor: `this problem to clear: ${problem}`, onTimeout: () => problem };
+  };
+  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: pollIntervalMs, poll }, context);
 }
 
 function buildUnsafeRebootPause({ node, kind }: Step, cause: string, seen: string): PauseError {

@@ -9,6 +9,7 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { cephDaemonsQuery } from '../clients/ceph/daemons.ts';
 import { osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
 import { osdMapQuery, osdTreeQuery, setCephNoout, type CephOsdMap } from '../clients/ceph/osd-map.ts';
+import { waitUntil, type PendingPoll, type PollResult } from '../../../engine/steps/wait.ts';
 
 type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
 
@@ -95,19 +96,22 @@ export async function assertOsdsSafeToStop(
   context: RunContext,
   code: PauseCode = 'protect.failed',
 ): Promise<void> {
-  const { clock } = context.runtime.ports;
-  const deadlineMs = clock.elapsed() + okToStopTimeoutMs;
-  for (;;) {
-    const isLate = () => clock.elapsed() >= deadlineMs || context.stop.aborted;
+  const waitFor = (error: Error): PendingPoll<void> => ({
+    waitingFor: `Ceph to agree that the OSDs on ${node} may stop`,
+    onTimeout: () => {
+      throw error;
+    },
+  });
+  const poll = async (): Promise<PollResult<void>> => {
     try {
       const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(osds));
-      if (safety.safe) return;
-      if (isLate()) throw buildUnsafeOsdsPause(code, node, safety.why);
+      return safety.safe ? { value: undefined } : waitFor(buildUnsafeOsdsPause(code, node, safety.why));
     } catch (error) {
-      if (!isTransientError(error) || isLate()) throw error;
+      if (!isTransientError(error)) throw error;
+      return waitFor(error);
     }
-    await clock.sleep(okToStopPollIntervalMs, context.stop);
-  }
+  };
+  await waitUntil({ purpose: 'precondition', timeoutMs: okToStopTimeoutMs, pollMs: okToStopPollIntervalMs, poll }, context);
 }
 
 function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): PauseError {

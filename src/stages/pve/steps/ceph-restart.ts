@@ -16,6 +16,7 @@ import { cephFsQuery, failOverCephDaemon } from '../clients/ceph/daemons.ts';
 import { daemonOkToStopQuery, osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
 import { cephUnitStatesQuery, controlCephUnits, getCephUnitName, type CephUnitState } from '../clients/ceph/units.ts';
 import { buildCephWaitResult, checkCephRecovery } from './ceph-recovery.ts';
+import { waitForHealthyCeph } from './wait-for-checks.ts';
 
 /**
  * Ceph must be healthy at two checks that are this far apart. Its report on placement groups lags by up to 7 s (measured), so the first
@@ -34,6 +35,7 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
   remember: async (step, context) => ({
     outdated: (await readUnits(step, context)).flatMap(({ daemon, isOutdated }) => (isOutdated ? [daemon.id] : [])),
   }),
+  recheck: ({ node }, context) => waitForHealthyCeph(node, context),
   dependencies: async (step, _remembered, context) => {
     const [{ type }] = step.daemons;
     const stopping = listDaemonsToRestart(await readUnits(step, context));

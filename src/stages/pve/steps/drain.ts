@@ -37,7 +37,7 @@ import { detectStartingStorageConsumers, pollStorageGuestShutdown } from '../mig
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { hasHaMaintenanceEnded } from '../discovery/ha-settled.ts';
 import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
-import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
+import { freshClusterStateMaxAgeMs, repeatNodeChecks, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import { prefetchMigrationPreconditions, consumePrefetchedPreconditions } from '../migration/precondition-cache.ts';
 import { ensureStorageServersLocated, refreshClusterState, withCurrentStorageServers } from '../discovery/refresh.ts';
 import { getActiveGuestMoves } from '../migration/guest-operation.ts';
@@ -62,10 +62,12 @@ import {
 } from '../migration/remaining-guests.ts';
 import { type DrainStepState, describeStuckHaGuests, assertMaintenanceInTime, isShuttingDown, checkForStall } from './drain-watchdog.ts';
 import { listNextGuestsToMove, limitToPrefetchBatch } from './drain-prefetch.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 const maxStateAgeMs = 60_000;
 
 export const drainHandler: StepHandler<DrainStep> = {
+  recheck: repeatNodeChecks,
   run: async (step, _remembered, context) => {
     // Discard the result of any earlier drain of this node by the same process.
     getMigrationResultsByStep(context).delete(step.id);
@@ -107,17 +109,19 @@ export const drainHandler: StepHandler<DrainStep> = {
     const { guests, snapshot: cluster } = observed;
     const pendingMaintenance = describePendingHaMaintenance(node, cluster, context);
     const remaining = pendingMaintenance === undefined ? await listGuestsBlockingDrain(step, observed, context) : [];
+    const stoppedMidMove = await listGuestsStoppedMidMove(guests, context);
     const seen =
       pendingMaintenance ??
       (listGuestsStoppedByNodeReboot(node, observed, context).length > 0
         ? 'a guest with the policy "leave" stays on the node and will be stopped by the reboot'
         : undefined) ??
-      ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
+      (stoppedMidMove.length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
       (remaining.length > 0 || getActiveGuestMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
       describeActiveHaMoves(node, observed) ??
       (await detectStartingGuests(node, guests, context)) ??
       (await describePendingHaContainerStart(node, observed, context));
-    return seen === undefined ? { yes: true, ...getHaGuestLocations(node, guests, context) } : { yes: false, seen, again: true };
+    if (seen === undefined) return { yes: true, ...getHaGuestLocations(node, guests, context) };
+    return { yes: false, seen, again: true, underWay: getActiveGuestMoves(context).length > 0 || stoppedMidMove.length > 0 };
   },
   pollMs: guestMoverPollIntervalMs,
   onTimeout: createPauseOnTimeoutHandler(
@@ -134,6 +138,7 @@ export const drainHandler: StepHandler<DrainStep> = {
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   run: async (step, remembered, context) => {
     await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshClusterStateMaxAgeMs);
+    await confirmStepAllowed(step, context);
     await drainHandler.run(toDrainStep(step), remembered, context);
   },
   probe: (step, remembered, context) => drainHandler.probe(toDrainStep(step), remembered, context),

@@ -17,6 +17,9 @@ import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { repeatNodeChecks } from './wait-for-checks.ts';
+import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
@@ -35,10 +38,14 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     const away = listHaServices(cluster).filter(({ maintenanceNode }) => maintenanceNode === node);
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid)])] });
   },
-  run: async ({ node }, _remembered, context) => {
+  recheck: repeatNodeChecks,
+  dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
+  run: async (step, _remembered, context) => {
+    const { node } = step;
     assertHaTargetsOnSuitableRelease(node, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
+    await confirmStepAllowed(step, context);
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node } });
     await sendMaintenanceRequest(node, 'enable', context);
   },
@@ -65,6 +72,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
 };
 
 export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
+  dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async ({ node }, _remembered, context) => {
     await assertHaFailbackAllowed(node, context, getLastMaintenanceRequests(context).get(node)?.wanted === 'enable');
     await sendMaintenanceRequest(node, 'disable', context);

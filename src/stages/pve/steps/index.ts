@@ -1,6 +1,6 @@
 import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import type { Step } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import { type RunContext, getHostShell } from '../../../engine/run-context.ts';
 import type { NodeStepHandlers } from '../../../engine/steps/step-handler.ts';
 import { createPackageDownloadHandler, createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { suspendLoadBalancerHandler, resumeLoadBalancerHandler } from './balancer.ts';
@@ -17,6 +17,9 @@ import { waitForNodeRejoinHandler } from './rejoin.ts';
 import { returnGuestsHandler } from './return-guests.ts';
 import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
 import { manualMaintenanceHandler } from './manual-maintenance.ts';
+import { repeatNodeChecks } from './wait-for-checks.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { bootIdQuery } from '../../../clients/linux/host.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
@@ -34,10 +37,13 @@ export const pveStepHandlers: NodeStepHandlers = {
   'guard-on': startRebootAlertTimersHandler,
   'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
-  upgrade: createAptUpgradeHandler(
-    (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
-    (context) => context.prefetchClusterState(),
-  ),
+  upgrade: {
+    ...createAptUpgradeHandler(
+      (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
+      (context) => context.prefetchClusterState(),
+    ),
+    recheck: repeatNodeChecksUnlessRebooted,
+  },
   'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
   'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
@@ -46,6 +52,12 @@ export const pveStepHandlers: NodeStepHandlers = {
   'keep-kernel': makeNewKernelDefaultHandler,
   return: returnGuestsHandler,
 };
+
+/** The checks read the cluster state again, which would hide a reboot from the upgrade step. */
+async function repeatNodeChecksUnlessRebooted(step: Step, context: RunContext): Promise<void> {
+  const bootId = await runQuery(getHostShell(context, step.node), bootIdQuery);
+  if (bootId === getNodeBootId(context.getClusterState(), step.node)) await repeatNodeChecks(step, context);
+}
 
 /**
  * Starts reading the cluster state in the background once all other steps of the same kind are done, because the next step needs a fresh

@@ -7,6 +7,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { describeDrainedNode } from '../plan/drained-node-summary.ts';
 import { assertCephCanSpareNode } from './ceph-handover.ts';
 import { assertNodeMayGoDown, readNodeDependencies } from './reboot.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   dependencies: ({ node }, _remembered, context) => readNodeDependencies(node, context),
@@ -28,5 +29,6 @@ export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
 async function checkNodeAndPause(step: ManualMaintenanceStep, context: RunContext): Promise<never> {
   const cluster = await assertNodeMayGoDown(step.node, context);
   await assertCephCanSpareNode(step, cluster, context);
+  await confirmStepAllowed(step, context);
   throw new PauseError('node.drained', describeDrainedNode(step.node, cluster, context.state().loans));
 }

@@ -29,7 +29,7 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { mustEvacuateGuestBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
+import { throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
 import { freshClusterStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
@@ -47,6 +47,8 @@ import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
 import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
 import { recordGuestsStoppedByNodeReboot, filterRunningGuests } from '../migration/remaining-guests.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 /**
  * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
@@ -90,6 +92,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     }
     const method = await prepareFastReboot(step, cluster, state.bootId, context);
     try {
+      await confirmStepAllowed(step, context);
       // The node's state is read again if it may be outdated. An earlier reboot request may have taken effect in the meantime, or someone
       // may have started a guest that the reboot would stop.
       if (!state.isQuiet || context.runtime.ports.clock.elapsed() - state.atMs > maxStepCacheAgeMs)
@@ -99,12 +102,13 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       await assertNodeEmpty(node, cluster, state.processes, context);
       if (await handOverCephDaemons(step, cluster, state.bootId, context)) {
         await assertQuorum(node, cluster, context);
+        await confirmStepAllowed(step, context);
         state = await wrapQueryErrorAsStepNotStarted(readPreRebootState(node, context));
         if (hasRestarted(by, bootId, state.bootId)) return;
         assertMachineNotOnHold(node, state.hold, context);
         await assertNodeEmpty(node, cluster, state.processes, context);
-        if ((await context.readControlRequest()) === 'stop') throw new CancelRequestedError(`cancelled before the reboot of ${node}`);
       }
+      await throwIfPauseOrCancelRequested(`${node} was about to be rebooted`, context);
     } catch (error) {
       await tryStartingStoppedOsds(node, context);
       if (method === 'quick') await unloadKexecKernel(node, context);
@@ -357,17 +361,19 @@ async function assertNodeEmpty(
 async function assertQuorum(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
   const { membership } = cluster;
   if (membership.kind === 'lone') return;
-  const { clock } = context.runtime.ports;
-  const deadlineMs = clock.elapsed() + quorumTimeoutMs;
-  for (;;) {
+  const poll = async (): Promise<PollResult<void>> => {
     const now = await runQuery(getLocalShell(context), quorumQuery);
-    if (membership.quorum.known && now.quorate && now.totalVotes >= membership.quorum.value.totalVotes) return;
-    if (clock.elapsed() >= deadlineMs || context.stop.aborted)
-      throw new PauseError('reboot.unsafe', {
-        what: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
-        seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
-        next: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
-      });
-    await clock.sleep(2000, context.stop);
-  }
+    if (membership.quorum.known && now.quorate && now.totalVotes >= membership.quorum.value.totalVotes) return { value: undefined };
+    return {
+      waitingFor: 'a missing quorum vote',
+      onTimeout: () => {
+        throw new PauseError('reboot.unsafe', {
+          what: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
+          seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
+          next: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
+        });
+      },
+    };
+  };
+  await waitUntil({ purpose: 'precondition', timeoutMs: quorumTimeoutMs, pollMs: 2000, poll }, context);
 }

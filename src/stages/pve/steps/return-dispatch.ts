@@ -5,7 +5,7 @@ import type { TemporaryGuestChange } from '../../../model/run/temporary-change.t
 import { PauseError } from '../../../model/run/pause.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { type MoveGuestsBackStep, buildNodeStepId } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
@@ -33,7 +33,13 @@ import {
   wasGuestRestartedAfterFailedReturn,
 } from '../migration/return-status.ts';
 import { refreshClusterState, type ClusterWithGuests } from '../discovery/refresh.ts';
-import { startGuestOperation, findGuestTemporaryChange, shutdownGracePeriodMs, getActiveGuestMoves } from '../migration/guest-operation.ts';
+import {
+  startGuestOperation,
+  findGuestTemporaryChange,
+  shutdownGracePeriodMs,
+  getActiveGuestMoves,
+  runHooksBeforeGuestOperation,
+} from '../migration/guest-operation.ts';
 import { requestHaMoveToOriginalNode, restoreHaRequestedState, recordStrandedHaGuests } from '../migration/ha-return.ts';
 import { describePendingHaContainerStart, getHaGuestLocations } from '../migration/ha-drain.ts';
 import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode } from '../migration/offline-move-phases.ts';
@@ -79,7 +85,7 @@ export async function dispatchReturnMoves(
   const observed = await refreshClusterState(context);
   const { snapshot: cluster, guests } = observed;
   // The HA manager has nothing to bring back to a node that stays in maintenance, so the step does not wait for it.
-  const isHeld = isHeldInHaMaintenance(step.node, cluster, context);
+  const isHeld = isHaMaintenanceKept(step, context) || isHeldInHaMaintenance(step.node, cluster, context);
   const unsettled = isHeld ? undefined : findUnsettledHaState(step.node, cluster);
   if (isHeld) giveUpOnHaGuests(mover);
   await recordStrandedHaGuests(step.node, observed, unsettled === undefined, context);
@@ -143,6 +149,12 @@ export async function dispatchReturnMoves(
     hasIdleGuests: hasGuestWithoutActiveMove(waiting, context),
     hasFreeSlot: sent.length < freeSlots,
   };
+}
+
+/** Revert steps run one after another, so an HA maintenance that is still in place when such a return begins will not end during it. */
+function isHaMaintenanceKept(step: MoveGuestsBackStep, context: RunContext): boolean {
+  const isRevert = step.id !== buildNodeStepId(step.node, 'return');
+  return isRevert && context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === step.node);
 }
 
 /** Marks the HA guests that cannot be moved back or started, because their node is still in HA maintenance. */
@@ -298,6 +310,7 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   if (obstacles.length === 0 && options.way !== undefined) {
     record.blockedSinceMs = undefined;
     const operation = phase === 'move' ? 'offline-migration' : getFirstGuestOperation(options.way, guest);
+    if (await runHooksBeforeGuestOperation(guest, operation, context)) return;
     return startGuestOperation(guest, operation, operation === 'halt' ? guest.node : home, context);
   }
   // A stopped guest that cannot move home is started where it is.

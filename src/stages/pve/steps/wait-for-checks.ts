@@ -1,22 +1,22 @@
 /** Waits until no preflight check blocks the run and all facts that the run needs have been read. */
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { formatDuration } from '../../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { createUserRequestedPauseError, CancelRequestedError } from '../../../engine/lifecycle/control-requests.ts';
-import { getPollIntervalMs } from '../../../engine/steps/waiting.ts';
+import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type Wait, waitForDuration } from '../../../engine/steps/wait.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
-import { readPmxcfsVersion, waitForPmxcfsChange } from '../discovery/polling.ts';
+import { readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
 import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
+import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
+import type { Step } from '../../../model/plan/step.ts';
 
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
 export const freshClusterStateMaxAgeMs = 15_000;
@@ -38,12 +38,12 @@ const waitWarningDelayMs = 15_000;
  *
  * @param subject The machine that warnings are about.
  * @param maxStateAgeMs The cached cluster state is used for the first check if it is younger than this and no guest has moved since.
- * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop the run during that wait, so callers must only
- * set this while no change is in progress.
+ * @param longTimeoutMs The limit for the longer wait.
  * @returns The cluster state that passed the checks.
- * @throws PauseError that lists every blocking finding.
+ * @throws PauseError that lists every blocking finding, or says that the maintenance window has closed.
+ * @throws CancelRequestedError
  */
-export async function waitForChecksToPass(
+export function waitForChecksToPass(
   context: RunContext,
   subject: string,
   checks: (cluster: ClusterState) => readonly Finding[],
@@ -52,48 +52,46 @@ export async function waitForChecksToPass(
 ): Promise<ClusterState> {
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  let deadlineMs = beganMs + blockerTimeoutMs;
-  const warnedTimeouts = new Set<number>();
-  // When a slow problem such as a backup has cleared, the poll backoff and the warning delay are reset for any problems that remain.
-  let [sinceMs, wasSlow] = [beganMs, false];
-  let fresh = context.getClusterStateAgeMs() < maxStateAgeMs;
-  for (;;) {
-    const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
-    const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
-    fresh = false;
-    const blocking = cluster === undefined ? [] : listUnacceptedBlockers(checks(cluster), context);
-    if (cluster !== undefined && blocking.length === 0) return cluster;
-    const waitedFor = blocking.map(({ what }) => what).join('; ');
-    const next = [...new Set(blocking.map((finding) => finding.next))].join('; ');
-    const timeoutMs = Math.max(blockerTimeoutMs, Math.min(longTimeoutMs, getSelfClearingTimeoutMs(blocking)));
-    const isSlow = timeoutMs > blockerTimeoutMs;
-    if (isSlow) deadlineMs = Math.min(clock.elapsed() + blockerTimeoutMs, beganMs + timeoutMs);
+  let timeoutMs = blockerTimeoutMs;
+  // When a slow problem such as a backup has cleared, the poll backoff is reset for any problems that remain.
+  let [sinceMs, wasSlow] = [0, false];
+  const poll = pollClusterState(maxStateAgeMs, context, (cluster): PollResult<ClusterState> => {
+    const blocking = listUnacceptedBlockers(checks(cluster), context);
+    if (blocking.length === 0) return { value: cluster };
+    // The timer resumes a run that waits for its next window, but not one that waits for a person.
+    if (blocking.some(({ check }) => check === 'window')) assertWindowOpen(`the work on ${subject} cannot continue`, context);
+    const waitedMs = clock.elapsed() - beganMs;
+    const limitMs = Math.max(blockerTimeoutMs, Math.min(longTimeoutMs, getSelfClearingTimeoutMs(blocking)));
+    const isSlow = limitMs > blockerTimeoutMs;
+    if (isSlow) timeoutMs = limitMs;
     else if (wasSlow) {
       // A problem that appears during a long wait, such as missing memory metrics, gets the full `blockerTimeoutMs` to clear. That time
       // is counted from this poll, because the previous one may be several minutes old.
-      sinceMs = clock.elapsed();
-      deadlineMs = Math.min(sinceMs, beganMs + longTimeoutMs) + blockerTimeoutMs;
+      sinceMs = waitedMs;
+      timeoutMs = Math.min(sinceMs, longTimeoutMs) + blockerTimeoutMs;
     }
     wasSlow = isSlow;
-    if (isLastAttempt && cluster !== undefined && clock.elapsed() >= deadlineMs)
-      throw new PauseError('check.blocked', {
-        what: waitedFor,
-        seen: blocking.map(({ seen }) => seen).join('; '),
-        next: `${next}; then: proxroll resume`,
-        ...(blocking.some(({ id }) => id !== undefined) ? { acceptable: listAcceptableFindings(blocking) } : {}),
-      });
-    if (context.stop.aborted && cluster !== undefined) throw buildStoppedPause(waitedFor);
-    if (!warnedTimeouts.has(timeoutMs) && cluster !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
-      warnedTimeouts.add(timeoutMs);
-      const what = `waiting up to ${formatDuration(timeoutMs)} for this problem to clear: ${waitedFor}`;
-      await context.record({ type: 'warned', subject, what, next });
-    }
-    const nextMs = clock.elapsed() + getPollIntervalMs(clock.elapsed() - sinceMs, minPollIntervalMs, maxPollIntervalMs);
-    do {
-      if (isSlow) await honourControlRequest(waitedFor, context);
-      await clock.sleep(Math.min(minPollIntervalMs, nextMs - clock.elapsed()), context.stop);
-    } while (clock.elapsed() < nextMs && !context.stop.aborted);
-  }
+    const what = blocking.map((finding) => finding.what).join('; ');
+    const advice = [...new Set(blocking.map(({ next }) => next))].join('; ');
+    return {
+      waitingFor: `this problem to clear: ${what}`,
+      advice,
+      noticeKey: String(limitMs),
+      timeoutMs,
+      limitMs,
+      afterMs: getPollIntervalMs(waitedMs - sinceMs, minPollIntervalMs, maxPollIntervalMs),
+      onTimeout: () => {
+        throw new PauseError('check.blocked', {
+          what,
+          seen: blocking.map(({ seen }) => seen).join('; '),
+          next: `${advice}; then: proxroll resume`,
+          ...(blocking.some(({ id }) => id !== undefined) ? { acceptable: listAcceptableFindings(blocking) } : {}),
+        });
+      },
+    };
+  });
+  const notice = { subject, afterMs: waitWarningDelayMs };
+  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: minPollIntervalMs, notice, poll }, context);
 }
 
 function listUnacceptedBlockers(findings: readonly Finding[], context: RunContext): readonly Finding[] {
@@ -115,33 +113,30 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
   return blocking.some(({ passes }) => passes === true) && only(/^guest-locks$/) ? Number.POSITIVE_INFINITY : 0;
 }
 
-/** Throws if the administrator has asked the run to pause or stop. */
-async function honourControlRequest(waitedFor: string, context: RunContext): Promise<void> {
-  const request = await context.readControlRequest();
-  if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for this problem to clear: ${waitedFor}`);
-  if (request === 'pause') throw createUserRequestedPauseError(`the run was waiting for this problem to clear: ${waitedFor}`);
-}
-
-/** Builds the `PauseError` for the case that proxroll is stopped while it waits for the checks to pass. */
-function buildStoppedPause(waitedFor: string): PauseError {
-  return new PauseError('asked', {
-    what: 'the run was asked to stop',
-    seen: `the run was waiting for this problem to clear: ${waitedFor}`,
-    next: 'continue with: proxroll resume',
-  });
-}
-
 /**
- * Reads the cluster state again. After a transient error, such as an unresponsive local node, the function returns `undefined`, or rethrows
- * the error if this was the last attempt.
+ * Creates a poll that reads the cluster state and passes it to `judge`. A transient error, such as an unresponsive local node, is thrown
+ * only if it lasts until the timeout.
+ *
+ * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this.
  */
-async function tryRefreshState(context: RunContext, isLastAttempt: boolean): Promise<ClusterState | undefined> {
-  try {
-    return await context.refreshClusterState();
-  } catch (error) {
-    if (isLastAttempt || !isTransientError(error)) throw error;
-    return undefined;
-  }
+function pollClusterState<T>(maxStateAgeMs: number, context: RunContext, judge: (cluster: ClusterState) => PollResult<T>): Wait<T>['poll'] {
+  let last: PollResult<T> | undefined;
+  return async () => {
+    try {
+      const isFresh = last === undefined && context.getClusterStateAgeMs() < maxStateAgeMs;
+      last = judge(isFresh ? context.getClusterState() : await context.refreshClusterState());
+      return last;
+    } catch (error) {
+      if (!isTransientError(error)) throw error;
+      return {
+        ...last,
+        waitingFor: `this problem to clear: ${error.message}`,
+        onTimeout: () => {
+          throw error;
+        },
+      };
+    }
+  };
 }
 
 /**
@@ -159,17 +154,40 @@ export async function waitForNodeChecksToPass(
   return await waitForChecksToPass(context, node, buildNodeChecks(node, context, options), maxStateAgeMs, longTimeoutMs);
 }
 
+/** Repeats the checks from the beginning of a node's turn, for a step whose start was delayed. */
+export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunContext): Promise<ClusterState> {
+  return waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
+}
+
+/** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
+export function waitForHealthyCeph(node: string, context: RunContext): Promise<ClusterState> {
+  const { config } = context.runtime;
+  const { run, loans } = context.state();
+  const listFindings = (cluster: ClusterState) =>
+    runPreflightChecks(cluster, config, { when: 'before-node', node, run, loans, reboots: true }).filter(
+      ({ check, subject }) => check === 'ceph' && subject === 'cluster',
+    );
+  return waitForChecksToPass(context, node, listFindings, 0, minutesToMs(config.deadlines.drain));
+}
+
 /**
  * Returns whether the run must wait for the reboot checks before it even prepares the reboot. It must wait in two cases:
  * - The reboot is blocked only by slow work, such as a backup.
  * - The node would fail to boot, in which case no boot entry may be set.
  */
 export function mustWaitBeforePreparingReboot(node: string, context: RunContext): boolean {
-  const blockers = listUnacceptedBlockers(buildNodeChecks(node, context, { reboots: true })(context.getClusterState()), context);
   return (
-    getSelfClearingTimeoutMs(blockers) > blockerTimeoutMs ||
-    blockers.some(({ check: word }) => word === 'next-boot' || word === 'boot-loader')
+    isRebootBlockedOnlyBySlowWork(node, context) ||
+    listRebootBlockers(node, context).some(({ check }) => check === 'next-boot' || check === 'boot-loader')
   );
+}
+
+export function isRebootBlockedOnlyBySlowWork(node: string, context: RunContext): boolean {
+  return getSelfClearingTimeoutMs(listRebootBlockers(node, context)) > blockerTimeoutMs;
+}
+
+function listRebootBlockers(node: string, context: RunContext): readonly Finding[] {
+  return listUnacceptedBlockers(buildNodeChecks(node, context, { reboots: true })(context.getClusterState()), context);
 }
 
 function buildNodeChecks(
@@ -194,28 +212,29 @@ export async function mayBeMissingQuorumVotes(context: RunContext): Promise<bool
  * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this.
  * @throws PauseError
  */
-export async function waitForNodeFacts(node: string, context: RunContext, maxStateAgeMs = 0): Promise<ClusterState> {
-  const { clock } = context.runtime.ports;
-  const beganMs = clock.elapsed();
-  const deadlineMs = beganMs + minutesToMs(context.runtime.config.deadlines.rejoin);
-  let fresh = context.getClusterStateAgeMs() < maxStateAgeMs;
-  for (;;) {
-    const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
-    const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
-    fresh = false;
-    const unread = cluster === undefined ? undefined : findMissingDataForRebootDecision(node, cluster);
-    if (cluster !== undefined && unread === undefined) return cluster;
-    if (isLastAttempt && cluster !== undefined && clock.elapsed() < deadlineMs) throw buildStoppedPause(unread ?? '');
-    if (isLastAttempt && cluster !== undefined)
-      throw new PauseError('host.silent', {
-        what: getNodeOrThrow(cluster, node).host.answered
-          ? `cannot continue with ${node} because some of its state could not be read`
-          : `${node} is not responding`,
-        seen: unread ?? '',
-        next: `check ${node}, then: proxroll resume`,
-      });
-    await clock.sleep(getPollIntervalMs(clock.elapsed() - beganMs, 5000, 30_000), context.stop);
-  }
+export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeMs = 0): Promise<ClusterState> {
+  const poll = pollClusterState(maxStateAgeMs, context, (cluster): PollResult<ClusterState> => {
+    const unread = findMissingDataForRebootDecision(node, cluster);
+    if (unread === undefined) return { value: cluster };
+    return {
+      waitingFor: `this problem to clear: ${unread}`,
+      onTimeout: () => {
+        throw new PauseError('host.silent', {
+          what: getNodeOrThrow(cluster, node).host.answered
+            ? `cannot continue with ${node} because some of its state could not be read`
+            : `${node} is not responding`,
+          seen: unread,
+          next: `check ${node}, then: proxroll resume`,
+        });
+      },
+    };
+  });
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
+  // A resumed run must find out how an interrupted upgrade or reboot has ended, before it can safely pause or undo anything.
+  const isChanging = [...context.state().steps.values()].some(
+    ({ step, status }) => step.node === node && status === 'in-flight' && (step.kind === 'upgrade' || step.kind === 'reboot'),
+  );
+  return waitUntil({ purpose: isChanging ? 'completion' : 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 30_000, poll }, context);
 }
 
 /**
@@ -242,6 +261,10 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
       ),
     );
   });
+  const { ha } = context.getClusterState();
+  if (ha.known && ha.value.kind === 'unused') return;
+  // For some seconds after a node has rejoined, its guests still have the status that they had before it went offline.
+  await waitForDuration(haRoundMs, context);
   await waitForHaToSettle(patched, context);
 }
 
@@ -256,28 +279,37 @@ const haRoundMs = 10_000;
  *
  * @throws PauseError
  */
-async function waitForHaToSettle(nodes: readonly string[], context: RunContext): Promise<void> {
+function waitForHaToSettle(nodes: readonly string[], context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
   const { maintenance, guest } = context.runtime.config.deadlines;
-  const timeoutMs = minutesToMs(maintenance + guest);
-  let last: HaSettleProgress = { sinceMs: clock.elapsed(), services: Number.POSITIVE_INFINITY };
-  for (let hasWarned = false; ; hasWarned = true) {
+  const limitMs = minutesToMs(maintenance + guest);
+  const beganMs = clock.elapsed();
+  let progress: HaSettleProgress = { sinceMs: beganMs, services: Number.POSITIVE_INFINITY };
+  let last: { readonly files: string | undefined; readonly atMs: number; readonly pending: PendingPoll<void> } | undefined;
+  const poll = async (): Promise<PollResult<void>> => {
     const files = await readPmxcfsVersion(context);
+    if (last !== undefined && files === last.files && clock.elapsed() - last.atMs < haRoundMs) return last.pending;
     const unsettled = await readUnsettledHaState(nodes, context);
-    if (unsettled === undefined) return;
-    const { seen, next } = unsettled;
-    if (context.stop.aborted) throw buildStoppedPause(seen);
-    last = updateHaSettleProgress(unsettled, last, clock.elapsed());
-    if (unsettled.isPermanent || clock.elapsed() - last.sinceMs >= timeoutMs)
-      throw new PauseError('maintenance.deadline', {
-        what: 'HA services have not reached a stable state since a node went offline',
-        seen,
-        next,
-      });
-    const what = `a node was offline; waiting up to ${formatDuration(timeoutMs)} for HA services to reach a stable state: ${seen}`;
-    if (!hasWarned) await context.record({ type: 'warned', subject: 'cluster', what, next });
-    await waitForPmxcfsChange(files, haRoundMs, context);
-  }
+    if (unsettled === undefined) return { value: undefined };
+    const { seen, next, isPermanent } = unsettled;
+    progress = updateHaSettleProgress(unsettled, progress, clock.elapsed());
+    const pending: PendingPoll<void> = {
+      waitingFor: `HA services to reach a stable state after a node was offline: ${seen}`,
+      advice: next,
+      timeoutMs: isPermanent ? 0 : progress.sinceMs - beganMs + limitMs,
+      limitMs,
+      onTimeout: () => {
+        const what = 'HA services have not reached a stable state since a node went offline';
+        throw new PauseError('maintenance.deadline', { what, seen, next });
+      },
+    };
+    last = { files, atMs: clock.elapsed(), pending };
+    return pending;
+  };
+  return waitUntil(
+    { purpose: 'precondition', timeoutMs: limitMs, pollMs: 1000, notice: { subject: 'cluster', afterMs: 0 }, poll },
+    context,
+  );
 }
 
 async function readUnsettledHaState(nodes: readonly string[], context: RunContext): Promise<UnsettledHaState | undefined> {

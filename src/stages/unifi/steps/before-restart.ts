@@ -19,7 +19,14 @@ const clockSkewS = 30;
 
 /** Waits until no device is being provisioned or updated, and checks that nothing important depends on the device. */
 export const waitForIdleNetworkHandler: MachineStepHandler = {
-  traits: { deadlineKeys: ['rejoin'], attempts: 'other', awaited: 'the network to be idle', usuallyS: 5, work: 'settings of the cluster' },
+  traits: {
+    deadlineKeys: ['rejoin'],
+    attempts: 'other',
+    awaited: 'the network to be idle',
+    onlyWaits: true,
+    usuallyS: 5,
+    work: 'settings of the cluster',
+  },
   pollMs: 10_000,
   run: () => Promise.resolve(),
   probe: async (step, _memo, context) => {

@@ -10,13 +10,15 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { unknownValue } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Host } from '../../../ports/shell.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
+import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
 import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiControllerError } from './device-access.ts';
+import { waitForDuration, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -93,6 +95,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       const { device } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
       if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
+      await confirmStepAllowed(step, context);
     }
     const { controller, device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
     if (hasRestarted(device, before)) return;
@@ -104,6 +107,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
+    await throwIfPauseOrCancelRequested(`${step.node} was about to be restarted`, context);
     const { seenAtS = 0 } = device;
     try {
       await pauseRunOnUnifiControllerError(
@@ -141,7 +145,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (problem !== undefined) return { yes: false, seen: problem };
     // The device must check in with the controller a second time before it counts as recovered, because it may have reconnected only
     // briefly.
-    await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
+    await waitForDuration(device.everyS * 1000, context);
     const again = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
     const laterProblem = findRecoveryProblem(again, before);
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
@@ -226,29 +230,22 @@ function findRecoveryProblem(
  * @throws PauseError if another command would do harm.
  * @throws ProcessStoppedError
  */
-async function waitForCommandOutcome(
-  step: MachineStep,
-  before: StateBeforeRestart,
-  sentAtS: number,
-  context: RunContext,
-): Promise<boolean> {
-  const { clock } = context.runtime.ports;
-  const untilMs = clock.elapsed() + getStepTimeoutAndRetryLimits(restartUnifiDeviceHandler.traits, context.runtime.config).deadlineMs;
-  for (;;) {
+function waitForCommandOutcome(step: MachineStep, before: StateBeforeRestart, sentAtS: number, context: RunContext): Promise<boolean> {
+  const poll = async (): Promise<PollResult<boolean>> => {
     try {
       const { device, id } = await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context));
-      if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
+      if (hasRestarted(device, before) || device.condition.is !== 'up') return { value: true };
       if (hasIgnoredCommand(device, sentAtS, id.version)) {
         // The safety check is repeated before the command is sent again, because the network may have changed during the wait.
         await assertDeviceRestartSafe(step, context);
-        return false;
+        return { value: false };
       }
     } catch (error) {
       // Transient errors are ignored, because the controller itself may be restarting.
       if (!isTransientError(error)) throw error;
     }
-    if (context.stop.aborted) throw new ProcessStoppedError(step);
-    if (clock.elapsed() > untilMs) return true;
-    await clock.sleep(pollMs, context.stop);
-  }
+    return { waitingFor: `${step.node} to restart`, onTimeout: () => true };
+  };
+  const { deadlineMs: timeoutMs } = getStepTimeoutAndRetryLimits(restartUnifiDeviceHandler.traits, context.runtime.config);
+  return waitUntil({ purpose: 'completion', timeoutMs, pollMs, createStopError: () => new ProcessStoppedError(step), poll }, context);
 }

@@ -1,4 +1,4 @@
-/** Checks Alertmanager before a run starts. During the run, `rollout/wait-for-alerts.ts` asks it again before each node. */
+/** Checks Alertmanager before a run starts. During the run, the step executor asks it again before each disruption of a node. */
 import { getAlertmanagerConfig } from '../../../../config/sections/alertmanager.ts';
 import { judgeAlertmanager } from '../../../../gates/alerts.ts';
 import type { PreflightCheck } from '../check-context.ts';

@@ -4,17 +4,24 @@ import {
   watchRemoteJob,
   checkAndClearRemoteJobFinished,
   stopWatchingRemoteJob,
-  sleepUntilRemoteJobEnds,
   type RemoteJobWaitResult,
-  type RemoteJobWaitContext,
-} from '../../../src/engine/steps/waiting.ts';
+} from '../../../src/engine/steps/remote-jobs.ts';
 import { simulateFinishedRun } from '../../../bench/simulated-run.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { createWaitContext, waitUntil, type PollResult, type WaitContext } from '../../../src/engine/steps/wait.ts';
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 
-function waiter(): { readonly clock: VirtualClock; readonly who: RemoteJobWaitContext; readonly stop: () => void } {
+function waiter(): { readonly clock: VirtualClock; readonly who: WaitContext; readonly stop: () => void } {
   const clock = new VirtualClock();
   const stop = new AbortController();
-  return { clock, who: { runtime: { ports: { clock } }, stop: stop.signal, watches: new Map() }, stop: () => stop.abort() };
+  return { clock, who: createWaitContext(clock, { stop: stop.signal }), stop: () => stop.abort() };
+}
+
+/** Sleeps once between two polls. */
+function sleepUntilRemoteJobEnds(ms: number, context: WaitContext, host?: string): Promise<void> {
+  const results: PollResult<void>[] = [{ waitingFor: 'the job', onTimeout: () => undefined }];
+  const poll = () => Promise.resolve(results.pop() ?? { value: undefined });
+  return waitUntil({ purpose: 'report', timeoutMs: 60_000, pollMs: ms, wakesOnRemoteJob: omitUndefined({ host }), poll }, context);
 }
 
 /** Measures a ten-second sleep during which a unit on pve2 reports the given result after three seconds. */

@@ -1,0 +1,44 @@
+/** Holds back the work on nodes while one of the alerts in `alertmanager.wait_for` fires. */
+import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
+import { judgeAlertmanager, judgeAlertsDuringOutage } from '../../gates/alerts.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { readAlertmanagerFacts } from '../alertmanager/connection.ts';
+import type { RunContext } from '../run-context.ts';
+import { minutesToMs } from '../steps/step-limits.ts';
+import type { Obstacle } from './obstacles.ts';
+
+/** Alertmanager may run in a guest that the previous node's reboot has restarted, so it gets some time to come back. */
+const unreachableTimeoutMs = 10 * 60_000;
+/** A pause starts the stopped guests again, so it comes sooner while guests are down. */
+const outageTimeoutMs = 2 * 60_000;
+
+/**
+ * Returns `undefined` if the alerts allow work on a node.
+ *
+ * @param areGuestsDown - True if the run has shut guests down for the work that is about to continue.
+ */
+export async function findAlertObstacle(areGuestsDown: boolean, { runtime }: RunContext): Promise<Obstacle | undefined> {
+  const settings = getAlertmanagerConfig(runtime.config);
+  if (settings === undefined || settings.wait_for.length === 0) return undefined;
+  const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? 'skip' : 'include');
+  const blocker = areGuestsDown ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
+  if (blocker === undefined) return undefined;
+  const { what, seen, next } = blocker;
+  const alertTimeoutMs = areGuestsDown ? outageTimeoutMs : minutesToMs(runtime.config.deadlines.drain);
+  return {
+    kind: facts.known ? 'alert' : 'alertmanager',
+    waitingFor: `this problem to clear: ${what}`,
+    advice: next,
+    timeoutMs: facts.known ? alertTimeoutMs : unreachableTimeoutMs,
+    pause: new PauseError('check.blocked', { what, seen, next: `${next}; then: proxroll resume` }),
+  };
+}
+
+/** Returns true if the run has shut down a guest for this node, and has not started it again yet. */
+export function areGuestsDownForNode(node: string, context: RunContext): boolean {
+  const changes = context
+    .state()
+    .loans.filter((change) => 'home' in change && [change.home, 'sake' in change && change.sake].includes(node));
+  return listVmidsAwaitingStart(changes.filter(({ kind }) => kind !== 'guest-left')).length > 0;
+}

@@ -1,0 +1,100 @@
+/**
+ * Decides when a step may act: no request to pause or cancel, an open maintenance window, no blocking alert, the consent of the hooks and
+ * the agreement of the disruption gate. A wait for one of them makes the other answers stale, so they are all asked again after it.
+ */
+import { getStepConditions, type StepConditions, type StepSituation } from '../../gates/step-conditions.ts';
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import type { Step } from '../../model/plan/step.ts';
+import type { StepCrashRecoveryData } from '../../model/run/event.ts';
+import { getStepRecoveryData } from '../journal/run-state.ts';
+import { ignoringCancellation, ignoringControlRequests, throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
+import type { RunContext } from '../run-context.ts';
+import { getStepHandler } from '../steps/step-limits.ts';
+import { StepNotAllowedError } from '../steps/transient-errors.ts';
+import { areGuestsDownForNode, findAlertObstacle } from './alert-gate.ts';
+import { findDependencyObstacle } from './disruption-gate.ts';
+import { beginStepDisruptions } from './disruptions.ts';
+import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
+import { assertWindowOpen } from './time-left.ts';
+
+export interface StepAttempt {
+  readonly step: Step;
+  readonly progress: StepSituation['progress'];
+  /** Reads the values that the step is going to journal, or returns those that it has journaled. */
+  readMemo(): Promise<StepCrashRecoveryData>;
+  /** Verifies the step's own preconditions after a wait. */
+  recheck(): Promise<void>;
+}
+
+/**
+ * Waits until all conditions of the step hold at the same moment.
+ *
+ * @returns The result of the last call of `readMemo`.
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+ */
+export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunContext): Promise<StepCrashRecoveryData> {
+  const { step } = attempt;
+  const conditions = getConditions(step, attempt.progress, context);
+  const waitFor = (memo: StepCrashRecoveryData | undefined): Promise<boolean> =>
+    waitForObstaclesToClear(step.node, () => findObstacle(step, conditions, memo, context), withAllowedRequests(conditions, context));
+  const confirm = async (isStale: boolean): Promise<StepCrashRecoveryData> => {
+    if (isStale) {
+      await assertNotHalted(step, conditions, context);
+      await attempt.recheck();
+    }
+    const memo = await attempt.readMemo();
+    return (await waitFor(memo)) ? confirm(true) : memo;
+  };
+  // The alerts come before the hooks, so that a hook does not take its machine out of service for the whole wait.
+  const hasWaited = await waitFor(undefined);
+  const hasHookRun = await beginStepDisruptions(step, context);
+  return confirm(hasWaited || hasHookRun);
+}
+
+/**
+ * Asks all conditions of a started step once more, without waiting. A handler calls this if it has waited itself, before it acts.
+ *
+ * @throws StepNotAllowedError if the executor has to wait again.
+ * @throws PauseError or CancelRequestedError.
+ */
+export async function confirmStepAllowed(step: Step, context: RunContext): Promise<void> {
+  const memo = getStepRecoveryData(context.state(), step.id) ?? {};
+  const obstacle = await findObstacle(step, getConditions(step, 'started', context), memo, context);
+  if (obstacle !== undefined) throw new StepNotAllowedError(obstacle.pause.reason.what);
+}
+
+/**
+ * The requests and the window are read first, so that they end a wait, and last, because the other queries take time.
+ *
+ * @param memo - If it is missing, the disruption gate is not asked yet.
+ */
+async function findObstacle(
+  step: Step,
+  conditions: StepConditions,
+  memo: StepCrashRecoveryData | undefined,
+  context: RunContext,
+): Promise<Obstacle | undefined> {
+  await assertNotHalted(step, conditions, context);
+  const alert = conditions.waitsForAlerts ? await findAlertObstacle(areGuestsDownForNode(step.node, context), context) : undefined;
+  const obstacle =
+    alert ?? (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context) : undefined);
+  await assertNotHalted(step, conditions, context);
+  return obstacle;
+}
+
+async function assertNotHalted(step: Step, conditions: StepConditions, context: RunContext): Promise<void> {
+  const title = formatStepTitle(step.id);
+  await throwIfPauseOrCancelRequested(`the next step is "${title}"`, withAllowedRequests(conditions, context));
+  if (conditions.needsOpenWindow) assertWindowOpen(`the step "${title}" was not started`, context);
+}
+
+function getConditions(step: Step, progress: StepSituation['progress'], context: RunContext): StepConditions {
+  const { traits } = getStepHandler(step, context.runtime.stages);
+  const startedSteps = [...context.state().steps.values()].flatMap((state) => (state.status === 'waiting' ? [] : [state.step]));
+  return getStepConditions({ step, restoresService: traits.restoresNode === true, progress, startedSteps });
+}
+
+function withAllowedRequests({ requests }: StepConditions, context: RunContext): RunContext {
+  if (requests === 'none') return ignoringControlRequests(context);
+  return requests === 'pause' ? ignoringCancellation(context) : context;
+}

@@ -1,0 +1,109 @@
+/** The state that the parts of the step executor share while they work on one step. */
+import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import type { StepKindProperties } from '../../model/plan/step-traits.ts';
+import { isMachineStep, type Step } from '../../model/plan/step.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { ShellError } from '../../ports/shell.ts';
+import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import type { RunContext } from '../run-context.ts';
+import type { PendingStepStatus, StepHandler } from './step-handler.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from './step-limits.ts';
+import { createUnresponsiveHostPause, getUnresponsiveHostName } from './unresponsive-hosts.ts';
+import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from './wait.ts';
+
+export interface StepExecution {
+  readonly step: Step;
+  readonly handler: StepHandler<Step>;
+  readonly traits: StepKindProperties;
+  readonly limits: StepTimeoutAndRetryLimits;
+  readonly context: RunContext;
+  /** The monotonic time at which the step times out. Waits that have their own timeout move it. */
+  untilMs: number;
+}
+
+export function createStepExecution(step: Step, context: RunContext): StepExecution {
+  const { handler, traits } = getStepHandler(step, context.runtime.stages);
+  const limits = getStepTimeoutAndRetryLimits(traits, context.runtime.config);
+  return { step, handler, traits, limits, context, untilMs: context.runtime.ports.clock.elapsed() + limits.deadlineMs };
+}
+
+/** Runs work that has its own timeout, and extends the step's deadline by the time that it took. */
+export async function outsideDeadline<T>(execution: StepExecution, work: () => Promise<T>): Promise<T> {
+  const { clock } = execution.context.runtime.ports;
+  const leftMs = execution.untilMs - clock.elapsed();
+  try {
+    return await work();
+  } finally {
+    execution.untilMs = clock.elapsed() + leftMs;
+  }
+}
+
+/** A poll of a step that has not reached its goal. */
+export interface PendingStep {
+  readonly status: PendingStepStatus;
+  /** Set if the machine did not answer. */
+  readonly error?: Error;
+  /** Says when the machine stopped answering, if that was not in the middle of the step. */
+  readonly when?: string;
+  /** Replaces the step's deadline. */
+  readonly untilMs?: number;
+  readonly afterMs?: number | undefined;
+}
+
+/**
+ * Polls until `poll` returns a value or the step times out.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+ */
+export function waitWithinDeadline<T>(
+  execution: StepExecution,
+  purpose: WaitPurpose,
+  poll: () => Promise<{ readonly value: T } | PendingStep>,
+): Promise<T> {
+  const { step, handler, traits, limits, context } = execution;
+  const { clock } = context.runtime.ports;
+  const { pollMs = 1000 } = handler;
+  const beganMs = clock.elapsed();
+  const toPendingPoll = (pending: PendingStep): PendingPoll<T> => ({
+    waitingFor: `${traits.awaited}: ${pending.status.seen}`,
+    timeoutMs: (pending.untilMs ?? execution.untilMs) - beganMs,
+    // The backoff counts from the beginning of the step, so that neither a retry nor an extended deadline resets it.
+    afterMs: pending.afterMs ?? getPollIntervalMs(clock.elapsed() - execution.untilMs + limits.deadlineMs, pollMs),
+    onTimeout: () => {
+      throw createTimeoutPause(execution, pending);
+    },
+  });
+  return waitUntil(
+    {
+      purpose,
+      timeoutMs: limits.deadlineMs,
+      pollMs,
+      wakesOnRemoteJob: { host: step.node },
+      createStopError: () => new ProcessStoppedError(step),
+      poll: async (): Promise<PollResult<T>> => {
+        const result = await poll();
+        return 'value' in result ? result : toPendingPoll(result);
+      },
+    },
+    context,
+  );
+}
+
+export function describeMiddleOfStep({ id }: Step): string {
+  return `, in the middle of the step "${formatStepTitle(id)}"`;
+}
+
+/** Reports a timeout as an unreachable machine if that is the real cause, and with the step's own message otherwise. */
+function createTimeoutPause({ step, handler, limits }: StepExecution, pending: PendingStep): PauseError {
+  const { status, error, when = describeMiddleOfStep(step) } = pending;
+  if (error !== undefined) {
+    const host = getUnresponsiveHostName(error) ?? step.node;
+    // If the guest's node is unreachable, the pause is attributed to the node. Otherwise the guest's update would count as failed and be
+    // undone.
+    if (isMachineStep(step) && step.guest !== undefined && host !== step.node) return createUnresponsiveHostPause(host, error, when);
+    if (limits.silenceMs !== undefined && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
+  }
+  const { code, reason } = handler.onTimeout(step, status.seen, status.next);
+  return new PauseError(status.timeoutCode ?? code, { ...reason, ...omitUndefined({ acceptable: status.acceptable }) });
+}

@@ -1,0 +1,40 @@
+/** Decides which conditions must hold before a step may act. */
+import { isDisruptiveStep, isGatedStep } from '../model/plan/step-disruption.ts';
+import { getStepKindWithoutStage, isMachineStep, type Step } from '../model/plan/step.ts';
+
+export interface StepSituation {
+  readonly step: Step;
+  /** True if the step brings a machine back into service. */
+  readonly restoresService: boolean;
+  /** `under-way` means that an earlier attempt may still be taking effect, so the next one may only have to follow it. */
+  readonly progress: 'not-started' | 'started' | 'under-way';
+  /** The steps of the run that have started or finished. */
+  readonly startedSteps: readonly Step[];
+}
+
+export interface StepConditions {
+  /** The requests that stop the step from acting. */
+  readonly requests: 'none' | 'pause' | 'pause-and-cancel';
+  readonly needsOpenWindow: boolean;
+  readonly waitsForAlerts: boolean;
+  readonly asksDisruptionGate: boolean;
+}
+
+export function getStepConditions({ step, restoresService, progress, startedSteps }: StepSituation): StepConditions {
+  const isNewWork = !restoresService && progress !== 'under-way';
+  const isNewDisruption = isNewWork && isDisruptiveStep(step);
+  return {
+    requests: isNewWork ? 'pause-and-cancel' : progress === 'not-started' ? 'pause' : 'none',
+    needsOpenWindow: isNewDisruption && !(isMachineStep(step) && startedSteps.some((other) => commitsToTurn(other, step.node))),
+    waitsForAlerts: isNewDisruption && !isMachineStep(step),
+    asksDisruptionGate: isGatedStep(step),
+  };
+}
+
+/**
+ * A guest or another machine finishes its turn once its snapshot or upgrade has begun. Until the next window it would otherwise stay
+ * unverified, possibly offline, and its snapshot would be too old for a rollback.
+ */
+function commitsToTurn({ node, kind }: Step, machine: string): boolean {
+  return node === machine && ['snapshot', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'].includes(getStepKindWithoutStage(kind));
+}

@@ -1,0 +1,90 @@
+/**
+ * Declares whom each kind of step disrupts. This is the only such declaration: `gates/disrupted-machines.ts` resolves it to a list of
+ * machines, and the disruption gate, hooks, silences, the plan, its digest and the web UI's permissions all derive from that list.
+ */
+import { getStepKindWithoutStage, isMachineStep, type NodeStepKind, type Step } from './step.ts';
+
+export interface StepDisruption {
+  /**
+   * What happens to the machine that the step works on. An `affected` machine is updated or prepared for an outage, but keeps running. For
+   * `restart-ceph`, only the `daemons` go down.
+   */
+  readonly machine?: 'affected' | 'down' | 'daemons';
+  /**
+   * The guests that the step stops or restarts. A live migration is no disruption.
+   *
+   * - `ha-leaving`: the containers that the HA manager restarts elsewhere as soon as maintenance mode begins.
+   * - `ha-returning`: the containers that it restarts on the node when maintenance mode ends.
+   * - `evacuated`: the guests that the drain stops or restarts, on any node.
+   * - `all`: every guest that cannot keep running while the node is down, on any node.
+   * - `dependants`: the guests whose disks are on the machine.
+   */
+  readonly guests?: 'ha-leaving' | 'ha-returning' | 'evacuated' | 'all' | 'dependants';
+}
+
+const none: StepDisruption = {};
+/** These steps are only planned once it is certain that the node will reboot, or be handed over for manual maintenance. */
+const rebootPreparation: StepDisruption = { machine: 'affected', guests: 'all' };
+
+const disruptionsByNodeStepKind: Readonly<Record<NodeStepKind, StepDisruption>> = {
+  refresh: none,
+  fetch: none,
+  'balancer-off': none,
+  'maintenance-on': { machine: 'affected', guests: 'ha-leaving' },
+  drain: { machine: 'affected', guests: 'evacuated' },
+  upgrade: { machine: 'affected' },
+  protect: rebootPreparation,
+  'try-kernel': rebootPreparation,
+  'stop-guests': rebootPreparation,
+  'guard-on': rebootPreparation,
+  reboot: { machine: 'down', guests: 'all' },
+  manual: { machine: 'down', guests: 'all' },
+  'guard-off': none,
+  rejoin: none,
+  'keep-kernel': none,
+  'protect-off': none,
+  'start-osds': none,
+  'maintenance-off': { guests: 'ha-returning' },
+  return: none,
+  'clean-up': none,
+  'restart-ceph': { machine: 'daemons' },
+  'balancer-on': none,
+};
+
+/** Any kind of step that is missing here, including one added in the future, is assumed to affect its machine. */
+const disruptionsByMachineStepKind: ReadonlyMap<string, StepDisruption> = new Map([
+  ['refresh', none],
+  ['dnf-refresh', none],
+  ['apk-refresh', none],
+  ['quiet', { machine: 'affected', guests: 'dependants' }],
+  ['shut-guests', { machine: 'down', guests: 'dependants' }],
+  ['restart', { machine: 'down' }],
+  ['shut-down', { machine: 'down' }],
+  ['roll-back', { machine: 'down' }],
+  ['start', none],
+  ['open', none],
+  ['start-guests', none],
+  ['prove', none],
+  ['drop-snapshot', none],
+]);
+
+export function getStepDisruption(step: Step): StepDisruption {
+  if (!isMachineStep(step)) return disruptionsByNodeStepKind[step.kind];
+  // Renewing a certificate or installing an exporter leaves the machine's services running.
+  if (step.certificate !== undefined || step.exporter !== undefined) return none;
+  return disruptionsByMachineStepKind.get(getStepKindWithoutStage(step.kind)) ?? { machine: 'affected' };
+}
+
+export function isDisruptiveStep(step: Step): boolean {
+  const { machine, guests } = getStepDisruption(step);
+  return machine !== undefined || guests !== undefined;
+}
+
+/**
+ * Returns true if the disruption gate must agree before the step acts, because the step takes something down at once. A drain asks the gate
+ * for each guest instead, when that guest's turn comes.
+ */
+export function isGatedStep(step: Step): boolean {
+  const { machine, guests } = getStepDisruption(step);
+  return machine === 'down' || machine === 'daemons' || guests === 'ha-leaving' || guests === 'ha-returning';
+}
