@@ -9,6 +9,7 @@ import { addDisruptedGuests, addHooks } from '../../model/plan/revise-plan.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject } from '../../model/run/hook.ts';
 import { PauseError } from '../../model/run/pause.ts';
+import { formatList } from '../../model/text/format.ts';
 import { listHooksOfSteps } from '../hooks/plan-hooks.ts';
 import type { RunContext } from '../run-context.ts';
 import { listGuestsDisruptedBySteps } from './disrupted-guests.ts';
@@ -80,13 +81,20 @@ function formatWidening({ subject, what }: PlanWidening): string {
 }
 
 function createWideningPause(widenings: readonly PlanWidening[], id: string): PauseError {
-  const seen = widenings.map(formatWidening).join('; ');
-  const isOnlyPackages = widenings.every(isAboutPackages);
-  const alternative = isOnlyPackages ? 'or, to always accept other packages, set "moved_packages: go-on", then: proxroll resume; ' : '';
+  const all = widenings.map(formatWidening).join('; ');
+  const accept = `to continue with these changes: proxroll resume --accept ${id}`;
+  const acceptable = [{ id, subject: 'plan', what: all }];
+  if (!widenings.every(isAboutPackages))
+    return new PauseError('plan.moved', {
+      what: 'the run would now do more than its plan announced',
+      seen: all,
+      next: `${accept}; or end the run: proxroll cancel`,
+      acceptable,
+    });
   return new PauseError('plan.moved', {
-    what: isOnlyPackages ? 'the pending updates have changed since the plan was made' : 'the run would now do more than its plan announced',
-    seen,
-    next: `to continue with these changes: proxroll resume --accept ${id}; ${alternative}or end the run: proxroll cancel`,
-    acceptable: [{ id, subject: 'plan', what: seen }],
+    what: `the pending updates on ${formatList(widenings.map(({ subject }) => subject))} have changed since the plan was made`,
+    seen: widenings.length === 1 ? widenings.map(({ what }) => what).join() : all,
+    next: `${accept}; or, to always accept other packages, set "moved_packages: go-on", then: proxroll resume; or end the run: proxroll cancel`,
+    acceptable,
   });
 }

@@ -184,7 +184,7 @@ test('packages that appear during the drain are installed after --accept', async
   const { what, seen } = getLastPause(program.events);
   assert.deepEqual(
     [what, seen],
-    ['the pending updates have changed since the plan was made', 'pve2: added: nano=8.4-2; no longer pending: none'],
+    ['the pending updates on pve2 have changed since the plan was made', 'added: nano=8.4-2; no longer pending: none'],
   );
   await runToEnd(program, getAdvisedResume(program.events));
   assert.deepEqual([program.events.at(-1)?.type, apt.pending], ['run.finished', []]);

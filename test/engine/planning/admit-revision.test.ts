@@ -86,7 +86,8 @@ test('a pause shows every difference, offers its id and leaves the plan as it is
 test('a pause for a withdrawn update also names moved_packages', async () => {
   const harness = await createRun(node());
   const { reason } = await harness.driveToPause(admitRevisedPlan(node({ set: buildPackageSet({ changes: [] }) }), harness.context, 'pve2'));
-  assert.equal(reason.what, 'the pending updates have changed since the plan was made');
+  assert.equal(reason.what, 'the pending updates on pve2 have changed since the plan was made');
+  assert.equal(reason.seen, 'added: none; no longer pending: nano=8.4-2');
   assert.match(reason.next, /set "moved_packages: go-on", then: proxroll resume; or end the run/);
 });
 
@@ -141,4 +142,12 @@ test('a bound run restarts only the Ceph daemons that its plan or a planned rebo
     rebooting.context.state().plan?.tracks[0]?.steps.map(({ kind }) => kind),
     ['reboot', 'restart-ceph'],
   );
+});
+
+test('a pause for the packages of several machines says which machine gets which', async () => {
+  const harness = await createRun(buildTestPlan({ machines: [buildTestMachinePlan()] }));
+  const revised = { ...node(withRemoval), machines: [buildTestMachinePlan({ set: buildPackageSet() })] };
+  const { reason } = await harness.driveToPause(admitRevisedPlan(revised, harness.context));
+  assert.equal(reason.what, 'the pending updates on pve2 and ct 201 (dns) have changed since the plan was made');
+  assert.equal(reason.seen, 'pve2: added: -libold1; no longer pending: none; ct 201 (dns): added: nano=8.4-2; no longer pending: none');
 });
