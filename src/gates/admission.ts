@@ -42,6 +42,7 @@ export interface UnfinishedRun {
   readonly drainedNode?: string | undefined;
   /** Set if the timer started the run, and undefined if an operator did. */
   readonly trigger?: 'timer';
+  readonly resumedByTimer?: true;
   /** The digest of the plan that was approved or requested when the run started. */
   readonly approved?: string;
   /** Set if an operator started or resumed the run with `--now`. */
@@ -135,13 +136,14 @@ function mustStayDrained(trigger: RunTrigger, { drainedNode, cancelling }: Unfin
 }
 
 /**
- * Returns the trigger that originally started the run. That trigger determines which plan may be executed, no matter who resumes the
- * run.
+ * Returns the trigger that determines which plan may be executed, which is the one that started the run. The exception is a run whose
+ * operator has named no plan: once the timer resumes it, it needs the approval that the timer needs.
  */
 export function getOriginalRunTrigger(trigger: RunTrigger, run: UnfinishedRun | undefined): RunTrigger {
   if (run === undefined) return trigger;
   if (run.trigger === 'timer') return { kind: 'timer' };
-  return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
+  if (run.approved !== undefined) return { kind: 'operator', plan: run.approved };
+  return trigger.kind === 'timer' || run.resumedByTimer === true ? { kind: 'timer' } : { kind: 'operator' };
 }
 
 /**

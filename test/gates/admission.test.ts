@@ -95,7 +95,12 @@ const verdicts: Readonly<Record<string, readonly [Partial<RunAdmissionRequest>, 
     { trigger: operator, config: approvedPlans, approval, run: { ...running, trigger: 'timer' } },
     'admit',
   ],
-  'the timer resuming an unplanned run of an operator': [{ config: approvedPlans, run: running }, 'admit'],
+  'the timer resuming an unplanned run of an operator': [{ config: approvedPlans, run: running }, 'blocked'],
+  'the timer resuming an unplanned run of an operator with an approval': [{ config: approvedPlans, approval, run: running }, 'admit'],
+  'the boot unit continuing an unplanned run that the timer resumed': [
+    { trigger: operator, config: approvedPlans, run: { ...running, resumedByTimer: true } },
+    'blocked',
+  ],
   'an unplanned run that was begun for this plan': [{ config: approvedPlans, run: { ...running, approved: digest } }, 'admit'],
   'an unplanned run that 0.3.0 began for this plan': [{ run: { ...running, approved: '6997dc66aed2' }, requestedPlan: plan }, 'admit'],
   'an unplanned run that 0.3.0 began for another plan': [
@@ -116,7 +121,8 @@ test('passes on the hold, the requested digest and the findings', () => {
 });
 
 test('takes the origin of a resumed run from its journal', () => {
-  assert.deepEqual(getOriginalRunTrigger(timer, running), { kind: 'operator' });
+  assert.deepEqual(getOriginalRunTrigger(operator, running), { kind: 'operator' });
+  assert.deepEqual(getOriginalRunTrigger(timer, running), { kind: 'timer' });
   assert.deepEqual(getOriginalRunTrigger(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
   assert.deepEqual(getOriginalRunTrigger(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
 });
