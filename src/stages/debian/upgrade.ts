@@ -185,7 +185,11 @@ export const createAptUpgradeHandler = (
  *
  * @throws PauseError if the run may not install them.
  */
-async function admitChangedPackages({ node, set }: UpgradeTarget, now: PackageSet, context: RunContext): Promise<void> {
+export async function admitChangedPackages(
+  { node, set }: Pick<UpgradeTarget, 'node' | 'set'>,
+  now: PackageSet,
+  context: RunContext,
+): Promise<void> {
   const { added } = diffPackageSets(set, now);
   // New removals and release upgrades are never accepted here, because they are only checked during planning.
   const needsChecks = now.removals.some((name) => !set.removals.includes(name)) || findReleaseUpgrades(now).length > 0;

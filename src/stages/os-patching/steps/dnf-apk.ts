@@ -6,7 +6,7 @@ import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { pluralize } from '../../../model/text/format.ts';
-import { emptyPackageSet, isPackageSubset, diffPackageSets } from '../../../model/packages/package-set.ts';
+import { emptyPackageSet, isPackageSubset } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -18,6 +18,7 @@ import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import type { NonAptDistribution } from '../non-apt-systems.ts';
 import { defineMachineStep } from './define-step.ts';
+import { admitChangedPackages } from '../../debian/upgrade.ts';
 
 const databaseLockedPattern = /Unable to lock database|Waiting for process with pid/;
 
@@ -69,12 +70,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         if ((await jobs.state(hostShell, unit)).kind === 'working') return;
         const pending = await readPending(step, context);
         // If the plan selects only some packages, others are expected to remain pending.
-        if (set.chosen === undefined && !isPackageSubset(pending, set))
-          throw new PauseError('plan.moved', {
-            what: `the pending updates of ${node} have changed since the plan was made`,
-            seen: `new: ${diffPackageSets(set, pending).added}`,
-            next: 'start proxroll run again to make a new plan',
-          });
+        if (set.chosen === undefined && !isPackageSubset(pending, set)) await admitChangedPackages({ node, set }, pending, context);
         await jobs.start(hostShell, unit, system.upgradeArgv(set));
       },
       probe: async (step, _memo, context) => {
