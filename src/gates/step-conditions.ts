@@ -17,16 +17,20 @@ export interface StepConditions {
   readonly requests: 'none' | 'pause' | 'pause-and-cancel';
   readonly needsOpenWindow: boolean;
   readonly waitsForAlerts: boolean;
+  /** True if the guests that the step interrupts must be in the admitted plan. A machine's step names its guests itself. */
+  readonly needsAdmission: boolean;
   readonly asksDisruptionGate: boolean;
 }
 
 export function getStepConditions({ step, restoresService, progress, startedSteps }: StepSituation): StepConditions {
   const isNewWork = !restoresService && progress !== 'under-way';
   const isNewDisruption = isNewWork && isDisruptiveStep(step);
+  const isNewNodeDisruption = isNewDisruption && !isMachineStep(step);
   return {
     requests: isNewWork ? 'pause-and-cancel' : progress === 'not-started' ? 'pause' : 'none',
     needsOpenWindow: isNewDisruption && !(isMachineStep(step) && startedSteps.some((other) => commitsToTurn(other, step.node))),
-    waitsForAlerts: isNewDisruption && !isMachineStep(step),
+    waitsForAlerts: isNewNodeDisruption,
+    needsAdmission: isNewNodeDisruption,
     asksDisruptionGate: isGatedStep(step),
   };
 }

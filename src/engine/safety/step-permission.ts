@@ -1,6 +1,6 @@
 /**
- * Decides when a step may act: no request to pause or cancel, an open maintenance window, no blocking alert, the consent of the hooks and
- * the agreement of the disruption gate. A wait for one of them makes the other answers stale, so they are all asked again after it.
+ * Decides when a step may act: no request to pause or cancel, an open maintenance window, an admitted plan, no blocking alert, the
+ * consent of the hooks and the agreement of the disruption gate. A wait makes the other answers stale, so all are asked again after it.
  */
 import { getStepConditions, type StepConditions, type StepSituation } from '../../gates/step-conditions.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
@@ -16,6 +16,7 @@ import { findDependencyObstacle } from './disruption-gate.ts';
 import { beginStepDisruptions } from './disruptions.ts';
 import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from './time-left.ts';
+import { admitGuestsOfStep } from '../planning/admit-step.ts';
 
 export interface StepAttempt {
   readonly step: Step;
@@ -75,6 +76,7 @@ async function findObstacle(
   context: RunContext,
 ): Promise<Obstacle | undefined> {
   await assertNotHalted(step, conditions, context);
+  if (conditions.needsAdmission) await admitGuestsOfStep(step, context.getClusterState(), context);
   const alert = conditions.waitsForAlerts ? await findAlertObstacle(areGuestsDownForNode(step.node, context), context) : undefined;
   const obstacle =
     alert ?? (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context) : undefined);

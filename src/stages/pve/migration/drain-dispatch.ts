@@ -42,6 +42,7 @@ import {
 } from './reserved-capacity.ts';
 import { isPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
+import { admitGuestsOfStep } from '../../../engine/planning/admit-step.ts';
 
 export interface DrainState extends MigrationStepState<DrainStep> {
   readonly preconditions: MigrationPreconditionCache;
@@ -111,7 +112,7 @@ export async function tryEvacuateGuest(
     });
   if (await mustWaitForWork(guest, cluster, drain)) return false;
   if (method === 'shutdown') {
-    if (!(await mayBeginOperation(guest, 'shutdown', context))) return false;
+    if (!(await mayBeginOperation(guest, 'shutdown', cluster, drain))) return false;
     await recordShutdownRequest(guest, guest.node, context, guest.node === drain.step.node ? undefined : drain.step.node);
     await startGuestOperation(guest, 'shutdown', guest.node, context);
     return true;
@@ -138,7 +139,7 @@ export async function tryEvacuateGuest(
   drain.records.get(guest.vmid).blockedSinceMs = undefined;
   if (isTargetAtMoveLimit(choice.node, cluster, context)) return false;
   const operation = getFirstGuestOperation(method, guest);
-  if (!(await mayBeginOperation(guest, operation, context))) return false;
+  if (!(await mayBeginOperation(guest, operation, cluster, drain))) return false;
   if (operation === 'halt') {
     await recordShutdownRequest(guest, getHomeNode(guest, context), context);
     await startGuestOperation(guest, operation, guest.node, context);
@@ -150,7 +151,9 @@ export async function tryEvacuateGuest(
 }
 
 /** The last check before a guest is moved or stopped. If it fails, the drain's next round observes the cluster again or winds down. */
-async function mayBeginOperation(guest: GuestFacts, operation: GuestOperation, context: RunContext): Promise<boolean> {
+async function mayBeginOperation(guest: GuestFacts, operation: GuestOperation, cluster: ClusterState, drain: DrainState): Promise<boolean> {
+  const { step, context } = drain;
+  await admitGuestsOfStep(step, cluster, context);
   return !(await runHooksBeforeGuestOperation(guest, operation, context)) && !(await isPauseOrCancelRequested(context));
 }
 
@@ -288,7 +291,7 @@ export async function tryStartMoveToFreeCapacity(
     return false;
   }
   const operation = guest.kind === 'qemu' ? 'live-migration' : 'restart-migration';
-  if (!(await mayBeginOperation(guest, operation, context))) return false;
+  if (!(await mayBeginOperation(guest, operation, cluster, drain))) return false;
   await recordGuestMoved(guest, to, context, { sake: drain.step.node });
   await startGuestOperation(guest, operation, to, context);
   return true;
