@@ -1,5 +1,5 @@
 /** Waits until a node is back from manual maintenance, and refuses to continue if the work on it is visibly unfinished. */
-import { formatDpkgRepairCommands, listPackagesInDpkgAudit, wasDpkgBusyDuringAudit } from '../../../clients/apt/dpkg.ts';
+import { summarizeDpkgAudit } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { isSameBootIgnoringSoftReboots } from '../../../clients/linux/host.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
@@ -40,11 +40,7 @@ export async function waitUntilReadyToUndrain(node: string, before: NodeHealthBa
   );
   const facts = getHostFacts(await waitForNodeFacts(node, context, pollMs), node);
   const reason = findUnfinishedMaintenance(node, {
-    unfinishedPackages: mapQueryResult(facts.dpkgAudit, (audit) =>
-      audit.trim() === ''
-        ? 'none'
-        : { names: listPackagesInDpkgAudit(audit), isDpkgRunning: wasDpkgBusyDuringAudit(audit), repair: formatDpkgRepairCommands(audit) },
-    ),
+    unfinishedPackages: mapQueryResult(facts.dpkgAudit, summarizeDpkgAudit),
     versionBefore: before.pveVersion,
     version: facts.pveVersion,
     hasRebooted: facts.bootId.known && !isSameBootIgnoringSoftReboots(facts.bootId.value, before.bootId),
