@@ -38,20 +38,19 @@ function isOrderlyStop({ cause }: Extract<WorldEvent, { type: 'guest.stopped' }>
   return !['operator', 'power-loss', 'node-down', 'storage-full'].includes(cause);
 }
 
-/** Servers that may not move share the reboot of their node, and those with disks on one storage server share its restart. */
+/** Servers that may not move have to stop together if they depend on the same machine, as their node or for their disks. */
 function mustStopTogether(servers: readonly SimGuest[], stopped: ReadonlyMap<number, string>, history: RunHistory): boolean {
-  const { storages } = history.world;
   if (!servers.every(({ vmid }) => stopped.has(vmid) && ['shutdown', 'leave'].includes(readGuestPolicy(vmid, history)))) return false;
-  const isOnOneNode = new Set(servers.map(({ vmid }) => stopped.get(vmid))).size === 1;
-  return (
-    isOnOneNode ||
-    storages.all.some(
-      ({ id }) => servers.every(({ disks }) => disks.some(({ storage }) => storage === id)) && hasStoppableServer(id, history),
-    )
-  );
+  const [first = [], ...others] = servers.map((guest) => [stopped.get(guest.vmid), ...listStorageHosts(guest, history)]);
+  return first.some((machine) => others.every((machines) => machines.includes(machine)));
 }
 
-function hasStoppableServer(storage: string, { world }: RunHistory): boolean {
-  const { servedBy, server = '' } = world.storages.all.find(({ id }) => id === storage) ?? {};
-  return servedBy !== undefined || world.machines.at(server) !== undefined || world.nodes.some(({ address }) => address === server);
+/** Lists the nodes and other machines whose restart takes the guest's disks away. */
+function listStorageHosts({ disks }: SimGuest, { world }: RunHistory): readonly string[] {
+  return world.storages.all
+    .filter(({ id }) => disks.some(({ storage }) => storage === id))
+    .flatMap(({ servedBy, server = '' }) => {
+      if (servedBy !== undefined) return world.spec.guests?.[servedBy]?.on ?? [];
+      return (world.machines.at(server) ?? world.nodes.find(({ address }) => address === server))?.name ?? [];
+    });
 }
