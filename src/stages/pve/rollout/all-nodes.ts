@@ -95,9 +95,11 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
   if (failure !== undefined) throw failure;
 }
 
+/** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
-  const { plan, nodesDone } = context.state();
-  return (plan?.tracks ?? []).filter((nodePlan) => !nodesDone.some(({ node }) => node === nodePlan.node));
+  const { plan, nodesDone, waves } = context.state();
+  const isUpgraded = (name: string) => nodesDone.some(({ node }) => node === name) || waves.some(({ wave }) => wave === `after:${name}`);
+  return (plan?.tracks ?? []).filter(({ node }) => !isUpgraded(node));
 }
 
 function replanRemainingNodes(seen: ClusterState, context: RunContext): readonly NodePlan[] {
