@@ -14,7 +14,7 @@ import {
 } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { replaceNodePlan, reviseNodePlan } from '../../../model/plan/revise-plan.ts';
-import type { RestartCephStep } from '../../../model/plan/step.ts';
+import type { RestartCephStep, Step } from '../../../model/plan/step.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
@@ -36,6 +36,22 @@ function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed:
     planned.changes.every((change) => rest.has(change.name) || !isPackageChangePending(change, installed)) &&
     planned.removals.every((name) => set.removals.includes(name) || installed[stripArchitecture(name)] === undefined)
   );
+}
+
+/** Admits the reboot that is decided after a node's upgrade, which the plan could only predict, and the guests that it interrupts. */
+export async function admitRebootSteps(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
+  const reboot = steps.find(({ kind }) => kind === 'reboot');
+  if (reboot === undefined) return;
+  const plan = reviseNodePlan(getAdmittedPlan(context), node, (nodePlan) =>
+    nodePlan.steps.some(({ id }) => id === reboot.id)
+      ? nodePlan
+      : {
+          ...nodePlan,
+          steps: [...nodePlan.steps.filter(({ id }) => steps.every((step) => step.id !== id)), ...steps],
+          rebootReasons: [reboot.why],
+        },
+  );
+  await admitRevisedPlan(addEffectsOfNodeSteps(plan, node, steps, cluster, context), context);
 }
 
 /**

@@ -31,8 +31,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { admitNodeSteps } from '../../../engine/planning/admit-revision.ts';
-import { admitNodePlan, admitResumedSteps } from './admit-turn.ts';
+import { admitNodePlan, admitResumedSteps, admitRebootSteps } from './admit-turn.ts';
 import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
 import { waitForObstaclesToClear, type Obstacle } from '../../../engine/safety/obstacles.ts';
@@ -224,8 +223,7 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
   // just booted and be about to start them.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
-  // Every plan says that the reboot is decided only now, so the reboot itself needs no admission, but the guests that it interrupts do.
-  if (reasons.length > 0) await admitNodeSteps(node, steps, cluster, context);
+  await admitRebootSteps(node, steps, cluster, context);
   await probeBeforeDrain(node, steps, cluster, context);
   const isCephOutdated = reasons.length === 0 && predictOutdatedCephDaemons(node, cluster, getUpgradePackages(before)).length > 0;
   return recordWave(
