@@ -10,15 +10,15 @@ import { formatSeedResult } from './seed-report.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 test('a seed gives the same log every time', async () => {
-  const [once, again] = [await runSeed(8, runProxrollAgent), await runSeed(8, runProxrollAgent)];
+  const [once, again] = [await runSeed(4, runProxrollAgent), await runSeed(4, runProxrollAgent)];
   assert.ok(once.rehearsal.log.length > 50);
   assert.deepEqual(again.rehearsal.log, once.rehearsal.log);
   assert.deepEqual(once.wrong, []);
 });
 
 test('prints the world, policy and faults of a seed first', async () => {
-  const lines = formatSeedResult(await runSeed(8, runProxrollAgent)).split('\n');
-  assert.equal(lines[0], 'seed 8');
+  const lines = formatSeedResult(await runSeed(4, runProxrollAgent)).split('\n');
+  assert.equal(lines[0], 'seed 4');
   for (const [index, word] of ['nodes: pve1', 'guests: ', 'quorum: ', 'config: ', 'swarm: '].entries())
     assert.ok(lines[index + 1]?.startsWith(`  ${word}`), lines[index + 1]);
 });
@@ -36,8 +36,8 @@ test('names the bug that a seed finds and ends with a command that reproduces it
 });
 
 test('a seed saved as a scenario replays to the same log', async () => {
-  const { rehearsal } = await runSeed(8, runProxrollAgent);
-  const replayed = await runScenario(parseScenario(serializeSeedAsScenario(8), 'seed-8.yaml'), runProxrollAgent);
+  const { rehearsal } = await runSeed(4, runProxrollAgent);
+  const replayed = await runScenario(parseScenario(serializeSeedAsScenario(4), 'seed-4.yaml'), runProxrollAgent);
   assert.deepEqual(replayed.log, rehearsal.log);
 });
 
