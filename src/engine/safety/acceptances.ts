@@ -14,6 +14,7 @@ export function collectAcceptancesAtStart(
   findings: readonly Finding[],
 ): readonly AcceptedFinding[] | undefined {
   const reported = listAcceptableFindings(findings);
+  // Stryker disable next-line ArrayDeclaration: an id that no finding has changes nothing.
   const { granted } = decideAcceptances({ trigger, reported, acceptedIds: [], by, atMs: ports.clock.now() });
   return granted.length === 0 ? undefined : granted;
 }
@@ -30,6 +31,7 @@ export function collectAcceptancesAtResume(
 ): readonly AcceptedFinding[] | undefined {
   const { run, loans, phase, paused, accepted = [] } = state;
   const request = { trigger, acceptedIds: listAcceptedIds(state), by, atMs: ports.clock.now() };
+  // Stryker disable next-line ArrayDeclaration: an entry without an id matches no request.
   const causes = (phase === 'paused' ? paused?.acceptable : undefined) ?? [];
   let decision = decideAcceptances({ ...request, reported: causes });
   if (decision.unmatched.length > 0) {

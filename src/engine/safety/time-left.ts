@@ -69,7 +69,6 @@ function formatRoughDuration(ms: number): string {
 }
 
 export function getConfiguredWindowStatus(config: Config, nowMs: number): MaintenanceWindowStatus {
-  if (config.windows.length === 0) return { kind: 'always' };
   const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
   return getMaintenanceWindowStatus(windows, nowMs, config.time_zone);
 }

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
 import { admitConfiguredHooks, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../src/engine/planning/admit-revision.ts';
-import { listGuestsDisruptedBySteps } from '../../../src/engine/planning/disrupted-guests.ts';
 import type { NodePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep, RestartCephStep, Step } from '../../../src/model/plan/step.ts';
 import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
@@ -29,19 +27,6 @@ async function createRun(plan: Plan, began: object = {}, config: object = {}): P
   harness.events.length = 0;
   return harness;
 }
-
-test('the plan of a node lists the guests that it restarts or stops, by VMID', async () => {
-  const harness = await EngineHarness.create({ world, config: shutDownDb });
-  const { tracks } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
-  assert.deepEqual(tracks[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
-});
-
-test('a patched guest does not count among the guests that its own steps disrupt', async () => {
-  const { context, runtime } = await EngineHarness.create({ world });
-  const [guest, dependant] = [dns, ca].map((found) => ({ ...found, kind: 'lxc' as const }));
-  const step = { id: 'id', kind: 'machines:restart', node: dns.title, why: '', awaited: '', guest, dependants: [dependant] } as MachineStep;
-  assert.deepEqual(listGuestsDisruptedBySteps([step], node(), context.getClusterState(), runtime.config), [ca]);
-});
 
 test('a run without a plan has nothing to revise', async () => {
   const { context } = await EngineHarness.create();

@@ -90,6 +90,13 @@ test('tolerates a brief outage', async () => {
   assert.deepEqual(await listUnhealthy(harness), []);
 });
 
+test('still reports an unhealthy machine if the process is stopped during the wait', async () => {
+  const harness = await createRun({ darkForMs: Infinity });
+  await harness.record(planned(['lamps', 'hall']), done('hall'));
+  harness.after(20_000, () => harness.stop());
+  assert.deepEqual(await listUnhealthy(harness), ['hall: guest-agent does not answer (it is dark)']);
+});
+
 for (const [probeMs, unhealthy] of [
   [15_000, []],
   [15_001, [`${title}: it is stopped or shutting down`]],

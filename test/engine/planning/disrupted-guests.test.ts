@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import type { WorldSpec } from '../../../sim/world/spec.ts';
+import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
+import { listGuestsDisruptedBySteps } from '../../../src/engine/planning/disrupted-guests.ts';
+import type { MachineStep } from '../../../src/model/plan/step.ts';
+import { buildTestPlan } from '../../plan-builders.ts';
+import { EngineHarness } from '../harness.ts';
+
+const world: WorldSpec = {
+  ...threeNodeWorld,
+  guests: { ...threeNodeWorld.guests, 120: { kind: 'lxc', name: 'dns', on: 'pve2' }, 110: { kind: 'lxc', name: 'ca', on: 'pve2' } },
+};
+const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
+const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
+const [caGuest, dnsGuest] = [ca, dns].map((found) => ({ ...found, kind: 'lxc' as const }));
+
+test('the plan of a node lists the guests that it restarts or stops, by VMID', async () => {
+  const harness = await EngineHarness.create({ world, config: { guests: { by_vmid: { 102: 'shutdown' } } } });
+  const { tracks } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), ['pve2']));
+  assert.deepEqual(tracks[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
+});
+
+for (const [title, machine] of [
+  ['a patched guest does not count among the guests that its own steps disrupt', { node: dns.title, guest: dnsGuest }],
+  ['a machine outside the cluster disrupts the guests whose disks it serves', { node: 'nas' }],
+] as const)
+  test(title, async () => {
+    const { context, runtime } = await EngineHarness.create({ world });
+    const step = { id: 'id', kind: 'machines:shut-guests', why: '', awaited: '', dependants: [caGuest], ...machine } as MachineStep;
+    assert.deepEqual(listGuestsDisruptedBySteps([step], buildTestPlan(), context.getClusterState(), runtime.config), [ca]);
+  });

@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
+import { readApproval, saveApproval } from '../../../src/engine/planning/approval.ts';
+import { deleteUsedApproval, planAndAdmitRun, RunStartRefusedError } from '../../../src/engine/planning/plan-run.ts';
+import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
+import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
+import type { RunTrigger } from '../../../src/gates/admission.ts';
+import type { Finding } from '../../../src/model/run/finding.ts';
+import { buildTestMachinePlan, buildTestPlan } from '../../plan-builders.ts';
+import { EngineHarness, type HarnessOptions } from '../harness.ts';
+
+const timer: RunTrigger = { kind: 'timer' };
+const operator: RunTrigger = { kind: 'operator' };
+const byTimer: HarnessOptions = { config: { timer: 'approved-plans' }, began: { trigger: 'timer' } };
+const otherDigest = '0123456789ab';
+const finding: Finding = { check: 'quorum', severity: 'warning', subject: 'pve2', what: 'pve2 is slow', seen: '', next: '' };
+
+function createRun(options: HarnessOptions = {}): Promise<EngineHarness> {
+  return EngineHarness.create({ later: [], nodes: { check: () => [] }, ...options });
+}
+
+function admit({ context, runtime }: EngineHarness, trigger: RunTrigger, changes: Partial<Runtime> = {}): Promise<void> {
+  return planAndAdmitRun(context.getClusterState(), { ...context, runtime: { ...runtime, ...changes } }, trigger);
+}
+
+async function approveCurrentPlan(harness: EngineHarness): Promise<void> {
+  const { runtime, context } = harness;
+  const plan = await harness.drive(buildFullPlan(runtime, context.getClusterState(), []));
+  const digest = await harness.drive(savePlanByDigest(runtime.ports.store, plan));
+  await harness.drive(saveApproval(runtime.ports.store, { digest, atMs: harness.clock.now() }));
+}
+
+async function isApproved({ runtime }: EngineHarness): Promise<boolean> {
+  return (await readApproval(runtime.ports.store)) !== undefined;
+}
+
+async function getRefusal(harness: EngineHarness): Promise<RunStartRefusedError['verdict']> {
+  const error = await harness.drive(admit(harness, timer)).catch((thrown: unknown) => thrown);
+  assert.ok(error instanceof RunStartRefusedError);
+  assert.deepEqual([error.name, harness.events], ['RunStartRefusedError', []]);
+  return error.verdict;
+}
+
+test('checks and plans the selected nodes, and stores the plan with the state that it is based on', async () => {
+  const scopes: PreflightCheckScope[] = [];
+  const harness = await createRun({
+    began: { only: ['pve2'], accepted: [{ id: 'pve2/clock', subject: 'pve2', what: '', atMs: 0 }] },
+    nodes: { check: (_cluster, _config, scope) => (scopes.push(scope), [finding]) },
+  });
+  await harness.drive(admit(harness, operator));
+  const [made] = harness.listEvents('plan.made');
+  assert.deepEqual([made?.plan.tracks.map(({ node }) => node), made?.findings], [['pve2'], [finding]]);
+  assert.deepEqual(scopes, [{ run: '20260301-0400-0a84', only: ['pve2'], refreshed: true, accepted: ['pve2/clock'] }]);
+  assert.match(harness.disk.files.get('runs/20260301-0400-0a84/plan.json') ?? '', /"tracks"/);
+  assert.match(harness.disk.files.get('runs/20260301-0400-0a84/snapshot.json') ?? '', /"ownNode"/);
+});
+
+test('does not plan a machine again whose turn is over', async () => {
+  const machines = ['hall', 'attic'].map((node) => buildTestMachinePlan({ stage: 'lamps', node, steps: [] }));
+  const lamps: MachinePatchStage = { name: 'lamps', steps: {}, plan: () => Promise.resolve({ machines, left: [] }) };
+  const harness = await createRun({ later: [lamps] });
+  await harness.record({ type: 'node.done', node: 'hall', packages: 0, rebooted: false, left: [] });
+  await harness.drive(admit(harness, operator));
+  assert.deepEqual(
+    harness.context.state().plan?.machines?.map(({ node }) => node),
+    ['attic'],
+  );
+});
+
+test('refuses the timer if the cluster was put on hold after the run began, and keeps the approval', async () => {
+  const harness = await createRun(byTimer);
+  await approveCurrentPlan(harness);
+  harness.world.node('pve1').files.set('/etc/proxroll/maintenance', 'reason: audit\n');
+  assert.deepEqual([(await getRefusal(harness)).kind, await isApproved(harness)], ['held', true]);
+});
+
+test('refuses the timer a plan that is not approved, and saves it for review', async () => {
+  const harness = await createRun(byTimer);
+  const verdict = await getRefusal(harness);
+  assert.equal(verdict.kind, 'blocked');
+  const [, digest = ''] = /proxroll approve (\w+)$/.exec(verdict.findings[0]?.next ?? '') ?? [];
+  assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.tracks.length, 3);
+});
+
+const uses: readonly [run: string, options: HarnessOptions, trigger: RunTrigger, isKept: boolean][] = [
+  ["the timer's run", byTimer, timer, false],
+  ["the timer's run that an operator continues", byTimer, operator, false],
+  ["an operator's run", { ...byTimer, began: {} }, operator, true],
+  ['a drain', { ...byTimer, began: { trigger: 'timer', manualNode: 'pve2' } }, operator, true],
+];
+for (const [run, options, trigger, isKept] of uses)
+  test(`${run} ${isKept ? 'leaves the approval' : 'uses the approval up'}`, async () => {
+    const harness = await createRun(options);
+    await approveCurrentPlan(harness);
+    await harness.drive(admit(harness, trigger));
+    assert.equal(await isApproved(harness), isKept);
+  });
+
+test('runs a requested plan that was saved under an older digest, and uses the approval up', async () => {
+  const harness = await createRun({ began: { approved: otherDigest } });
+  const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
+  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(plan));
+  await approveCurrentPlan(harness);
+  await harness.drive(admit(harness, operator));
+  assert.deepEqual([harness.listEvents('plan.made').length, await isApproved(harness)], [1, false]);
+});
+
+const leftovers: readonly [what: string, options: HarnessOptions, approvedAfterMs: number, isPlanned: boolean, isKept: boolean][] = [
+  ['that its plan has used', byTimer, 5000, true, false],
+  ['that was given after its plan', byTimer, 5001, true, true],
+  ['that it has not used yet', byTimer, 0, false, true],
+  ['that it did not need', {}, 0, true, true],
+];
+for (const [what, options, approvedAfterMs, isPlanned, isKept] of leftovers)
+  test(`a resumed run ${isKept ? 'keeps' : 'deletes'} an approval ${what}`, async () => {
+    const harness = await createRun(options);
+    const { beganAtMs } = harness.context.state();
+    if (isPlanned) await harness.record({ type: 'plan.made', plan: buildTestPlan({ takenAtMs: beganAtMs + 5000 }) });
+    await harness.drive(saveApproval(harness.runtime.ports.store, { digest: otherDigest, atMs: beganAtMs + approvedAfterMs }));
+    await harness.drive(deleteUsedApproval(harness.runtime, harness.context.state(), operator));
+    assert.equal(await isApproved(harness), isKept);
+  });
+
+const restart = (options: string): string => `review the new plan: proxroll plan${options}; then: proxroll run${options} --plan DIGEST`;
+const restarts: readonly [began: HarnessOptions['began'], changes: Partial<Runtime>, advice: string][] = [
+  [{ rebootOnly: 'due' }, {}, restart('')],
+  [{ only: ['pve2'], rebootOnly: 'all' }, {}, restart(' --node pve2 --reboot-only')],
+  [{}, { onlyStages: ['pve'] }, restart(' --stage pve')],
+  [{ manualNode: 'pve2' }, {}, 'then: proxroll drain pve2'],
+];
+for (const [began, changes, advice] of restarts)
+  test(`pauses if the requested plan has changed, and advises: ${advice}`, async () => {
+    const harness = await createRun({ began: { ...began, approved: otherDigest } });
+    const { code, reason } = await harness.driveToPause(admit(harness, operator, changes));
+    assert.deepEqual(
+      [code, reason.what, reason.next.replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
+      ['plan.moved', 'the cluster has changed since plan 0123456789ab was approved', `proxroll cancel; ${advice}`, []],
+    );
+  });

@@ -1,0 +1,215 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import type { GuestSpec } from '../../../sim/world/spec.ts';
+import {
+  hasGuestRecovered,
+  recordGuestHealthBaselines,
+  waitForRecovery,
+  waitForRestartedGuestsOrPause,
+  type RecoveryProbeTarget,
+} from '../../../src/engine/safety/recovery-gate.ts';
+import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/steps/transient-errors.ts';
+import type { MachineStep } from '../../../src/model/plan/step.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import type { GuestHealthBaseline } from '../../../src/model/run/health.ts';
+import { PauseError } from '../../../src/model/run/pause.ts';
+import { listPassingServiceChecks } from '../../../src/stages/os-patching/verification/service-probes.ts';
+import { EngineHarness } from '../harness.ts';
+
+const address = '10.99.7.20';
+const withAgent: GuestSpec = { on: 'pve2', config: { agent: '1' }, inside: {} };
+const guests = {
+  110: { name: 'plain', on: 'pve2' },
+  120: { ...withAgent, name: 'shop', inside: { address, services: ['nginx.service'] } },
+  121: { ...withAgent, name: 'cache' },
+};
+const shop: GuestHealthBaseline = { vmid: 120, kind: 'qemu', title: 'vm 120 (shop)', probes: ['guest-agent'] };
+const cache: GuestHealthBaseline = { ...shop, vmid: 121, title: 'vm 121 (cache)' };
+const checkingShop = { guests: { patch: { 120: { name: 'shop', checks: ['tcp://:80'] } } } };
+
+const probed = (turn: string, ...baselines: readonly GuestHealthBaseline[]): RunEvent => ({
+  type: 'guests.probed',
+  turn,
+  guests: baselines,
+});
+const countPings = ({ commands }: EngineHarness): number => commands.filter((command) => command.endsWith(' ping')).length;
+
+function createRun(config: object = {}): Promise<EngineHarness> {
+  return EngineHarness.create({ world: { ...threeNodeWorld, guests }, config });
+}
+
+function recordBaselines({ context }: EngineHarness, ...vmids: readonly number[]): Promise<void> {
+  const selected = unwrapQueryResultOrThrow(context.getClusterState().guests).filter(({ vmid }) => vmids.includes(vmid));
+  return recordGuestHealthBaselines('pve2', selected, context);
+}
+
+function missPings({ faults }: EngineHarness, times: number): void {
+  const stderr = "VM 120 qmp command 'guest-ping' failed - got timeout";
+  faults.arm({ command: 'qm agent 120 ping', times, does: { kind: 'exits', exitCode: 255, stdout: '', stderr } });
+}
+
+async function acceptAsDown(harness: EngineHarness, ...guestsDown: readonly number[]): Promise<void> {
+  await harness.record({ type: 'run.paused', code: 'guest.unresponsive', what: '', seen: '', next: '', guestsDown });
+  await harness.resume();
+}
+
+test('records a baseline for each guest that can be probed, with one ping each', async () => {
+  const harness = await createRun(checkingShop);
+  await harness.drive(recordBaselines(harness, 110, 120, 121));
+  assert.deepEqual(harness.events, [probed('pve2', { ...shop, probes: ['guest-agent', 'tcp://:80'], address }, cache)]);
+  assert.equal(countPings(harness), 2);
+  assert.ok(harness.elapsedMs < 5000);
+});
+
+test("keeps a guest's baseline after a resume, but takes a new one for another node's turn", async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', shop), probed('pve3', cache));
+  harness.events.length = 0;
+  await harness.drive(recordBaselines(harness, 120));
+  await harness.drive(recordBaselines(harness, 120, 121));
+  assert.deepEqual(harness.events, [probed('pve2', cache)]);
+});
+
+for (const [misses, probes] of [
+  [2, ['guest-agent', 'tcp://:80']],
+  [3, ['tcp://:80']],
+] as const)
+  test(`a baseline ${misses === 2 ? 'includes' : 'omits'} an agent that misses ${misses} pings in a row`, async () => {
+    const harness = await createRun(checkingShop);
+    missPings(harness, misses);
+    await harness.drive(recordBaselines(harness, 120));
+    assert.deepEqual(harness.events, [probed('pve2', { ...shop, probes, address })]);
+    assert.equal(countPings(harness), 3);
+  });
+
+for (const [isBaseline, passing] of [
+  [true, ['tcp://:80']],
+  [false, []],
+] as const)
+  test(`a machine's failed check is ${isBaseline ? 'repeated for its baseline' : 'not repeated within one verification'}`, async () => {
+    const harness = await createRun({ machines: { nas: { kind: 'linux', host: address, checks: ['tcp://:80', 'tcp://:81'] } } });
+    harness.world.guest(120).hangs = true;
+    harness.after(4000, () => (harness.world.guest(120).hangs = false));
+    const step: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', node: 'nas', why: '', awaited: '' };
+    const endpoints = { addresses: [address], ports: [] };
+    assert.deepEqual(await harness.drive(listPassingServiceChecks(step, endpoints, isBaseline, harness.context)), passing);
+  });
+
+test('a request to pause ends the repeated probes, and leaves no incomplete baseline', async () => {
+  const harness = await createRun(checkingShop);
+  missPings(harness, 2);
+  await harness.drive(harness.request('pause'));
+  const { code, reason } = await harness.driveToPause(recordBaselines(harness, 120));
+  assert.deepEqual([code, reason.seen], ['asked', 'the run was waiting for a health probe to pass: guest-agent']);
+  assert.deepEqual(harness.events, []);
+});
+
+test("pauses after two minutes if a guest's node cannot be asked for the baseline", async () => {
+  const harness = await createRun();
+  harness.faults.arm({ command: 'qm agent', times: Infinity, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
+  const { code, reason } = await harness.driveToPause(recordBaselines(harness, 120));
+  assert.deepEqual([code, reason.what], ['cluster.unready', 'vm 120 (shop) cannot be checked before its restart']);
+  assert.equal(Math.floor(harness.elapsedMs / 60_000), 2);
+});
+
+test('waits for a slow guest, warns after two minutes, and stops probing the guests that are back', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', shop, cache));
+  harness.world.guest(120).hangs = true;
+  harness.after(150_000, () => (harness.world.guest(120).hangs = false));
+  const warningsAt = (ms: number) => new Promise((resolve) => harness.after(ms, () => resolve(harness.context.state().warnings.length)));
+  const counts = Promise.all([warningsAt(115_000), warningsAt(145_000)]);
+  await harness.drive(waitForRestartedGuestsOrPause('pve2', harness.context));
+  assert.deepEqual([await counts, harness.context.state().warnings], [[0, 1], []]);
+  assert.equal(harness.listEvents('warned')[0]?.subject, 'pve2');
+  assert.equal(harness.commands.filter((command) => command.includes('agent 121')).length, 1);
+});
+
+const silence = 'guest-agent does not answer (QEMU guest agent is not running)';
+
+for (const [guestsDown, what, seen, it] of [
+  [[120], 'vm 120 (shop) does not answer after the restart for pve2', `vm 120 (shop): ${silence}`, 'it'],
+  [
+    [120, 121],
+    'vm 120 (shop) and vm 121 (cache) do not answer after the restart for pve2',
+    `vm 120 (shop): ${silence}; vm 121 (cache): ${silence}`,
+    'them',
+  ],
+] as const)
+  test(`pauses at deadlines.rejoin because ${what}`, async () => {
+    const harness = await createRun({ deadlines: { rejoin: 3 } });
+    await harness.record(probed('pve2', shop, cache));
+    for (const vmid of guestsDown) harness.world.guest(vmid).hangs = true;
+    const { code, reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context));
+    const next = `bring ${it} back first, because proxroll resume continues the run without waiting for ${it} again`;
+    assert.deepEqual([code, reason], ['guest.unresponsive', { what, seen, next, guestsDown }]);
+    assert.equal(Math.floor(harness.elapsedMs / 60_000), 3);
+    assert.equal(harness.listEvents('warned')[0]?.what, `waiting up to 3 min for restarted guests: ${seen}`);
+  });
+
+test('a request to pause ends the wait for a guest, without accepting it as down', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', shop));
+  harness.world.guest(120).hangs = true;
+  await harness.drive(harness.request('pause'));
+  assert.equal((await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context))).code, 'asked');
+});
+
+const shopDone = { type: 'node.done', node: shop.title, packages: 0, rebooted: false, left: [] } as const;
+const exemptions: readonly [why: string, pings: number, prepare: (harness: EngineHarness) => Promise<unknown>, stopped?: number[]][] = [
+  ['is meant to be stopped', 0, () => Promise.resolve(), [120]],
+  ['was accepted as down', 0, (harness) => acceptAsDown(harness, 120)],
+  ['has failed its own update', 0, (harness) => harness.record({ ...shopDone, failed: true })],
+  ['has been updated', 1, (harness) => harness.record(shopDone)],
+];
+for (const [why, pings, prepare, stopped] of exemptions)
+  test(`${pings === 0 ? 'does not wait' : 'waits'} for a guest that ${why}`, async () => {
+    const harness = await createRun();
+    await harness.record(probed('pve2', shop));
+    await prepare(harness);
+    await harness.drive(waitForRestartedGuestsOrPause('pve2', harness.context, stopped));
+    assert.equal(countPings(harness), pings);
+  });
+
+test('does not look for a guest that passed no probe before', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', { ...shop, probes: [] }));
+  await harness.drive(waitForRestartedGuestsOrPause('pve2', harness.context));
+  assert.deepEqual(harness.commands, []);
+});
+
+test('a guest that was accepted as down has recovered only if it passes its own probes', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', cache, shop));
+  await acceptAsDown(harness, 110, 120, 121);
+  harness.world.guest(120).hangs = true;
+  const verdicts = await harness.drive(Promise.all([110, 120, 121].map((vmid) => hasGuestRecovered(vmid, harness.context))));
+  assert.deepEqual(verdicts, [false, false, true]);
+});
+
+test('any other guest has recovered unless the run has yet to start it', async () => {
+  const harness = await createRun();
+  await harness.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid: 120, guest: 'qemu', title: shop.title, home: 'pve2' } });
+  assert.deepEqual(await harness.drive(Promise.all([120, 121].map((vmid) => hasGuestRecovered(vmid, harness.context)))), [false, true]);
+});
+
+test('a probe that cannot be run is a problem, and a bug in it is not hidden', async () => {
+  const harness = await createRun();
+  const failWith = (error: Error) => {
+    const target: RecoveryProbeTarget = { subject: 'nas', expected: [], probe: () => Promise.reject(error) };
+    return harness.drive(waitForRecovery([target], { purpose: 'report', timeoutMs: 0 }, harness.context));
+  };
+  const problems = [{ subject: 'nas', problem: 'it could not be checked (no route)' }];
+  assert.deepEqual(await failWith(new UnreadableStateError('no route')), problems);
+  assert.deepEqual(await failWith(new PauseError('cluster.unready', { what: '', seen: 'no route', next: '' })), problems);
+  await assert.rejects(failWith(new TypeError('a bug')), TypeError);
+});
+
+test('probes four machines at a time', async () => {
+  const harness = await createRun();
+  const target: RecoveryProbeTarget = { subject: 'nas', expected: [], probe: () => harness.clock.sleep(1000).then(() => []) };
+  const targets = Array.from({ length: 12 }, () => target);
+  await harness.drive(waitForRecovery(targets, { purpose: 'report', timeoutMs: 0 }, harness.context));
+  assert.equal(harness.elapsedMs, 3000);
+});
