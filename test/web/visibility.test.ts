@@ -170,3 +170,21 @@ test('does not offer an approval that the timer does not need, even if no admini
   await savePlan(page);
   assert.deepEqual(buttonsIn(await page.get('/plan', user)), ['start']);
 });
+
+const restricted: Acl = { '/': administrator, '/nodes/pve3': noAccess };
+for (const [whose, by, aclThen, isShown] of [
+  ['its own request', user, restricted, true],
+  ["an administrator's request", undefined, restricted, false],
+  ['the request of another restricted account', 'bob@pve', restricted, false],
+  ['a request that it made while it could see everything', user, { '/': administrator }, false],
+] as const)
+  test(`${isShown ? 'shows' : 'does not show'} a restricted account the answer to ${whose}`, async (context) => {
+    const page = await open(context, [], aclThen, false);
+    Object.assign(page.accounts, { 'bob@pve': restricted });
+    const digest = await savePlan(page);
+    const [, token = ''] = /name="token" value="(\w+)"/.exec((await page.get('/plan', by)).body) ?? [];
+    assert.equal((await page.press({ wish: 'start', plan: digest, token }, {}, by)).status, 409);
+    page.accounts[user] = restricted;
+    page.skip(30_000);
+    assert.equal((await page.get('/', user)).body.includes('FREE-TEXT'), isShown);
+  });

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { publishPackages } from '../../../sim/packages/apt.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
+import { createPausingService } from '../pausing-service.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const nginx = { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1', origin: 'Debian-Security:13/stable-security' };
@@ -70,3 +71,21 @@ test('blocks a run when a node cannot refresh its package lists', async () => {
   assert.equal(exit, Exit.blocked);
   assert.match(toSingleLine(out), /blocker the package lists of pve3 could not be refreshed/);
 });
+
+const refreshers: Readonly<Record<string, (service: SimulatedProgram) => Promise<unknown>>> = {
+  'proxroll plan': (service) => service.calls(['plan']),
+  'proxroll updates --refresh': (service) => service.calls(['updates', '--refresh']),
+  "the web UI's check for updates": (service) => service.wishes({ wish: 'look' }),
+};
+for (const [name, refresh] of Object.entries(refreshers))
+  test(`${name} refreshes no package lists while a run is paused`, async () => {
+    const { service } = await createPausingService();
+    const isRefreshing = async (): Promise<boolean> => {
+      service.commands.length = 0;
+      await refresh(service);
+      return service.commands.some(({ command }) => /apt-get .*update$/.test(command.argv.join(' ')));
+    };
+    assert.equal(await isRefreshing(), true);
+    assert.equal(await service.runs(), Exit.paused);
+    assert.equal(await isRefreshing(), false);
+  });

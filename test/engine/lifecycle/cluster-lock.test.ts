@@ -114,3 +114,18 @@ for (const ending of ['finished', 'abandoned'] as const)
       })(),
     );
   });
+
+test('does not take the unrefreshed lock of a drain that began after the cluster was read', async () => {
+  const { clock, runtimeOf } = cluster();
+  const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '' };
+  const [late, draining] = [runtimeOf('pve3'), runtimeOf('pve1')];
+  await clock.drive(
+    (async () => {
+      const stale = await discoverCluster(late);
+      await acquireClusterLock(draining, await discoverCluster(draining), { run: 'first', manualNode: 'pve2' }, wait);
+      await clock.sleep(10 * minuteMs);
+      const result = await acquireClusterLock(late, stale, { run: 'second' }, wait);
+      assert.match(result.kind === 'busy' ? result.holder : result.kind, /^run first on pve1 \(manual maintenance of pve2\)/);
+    })(),
+  );
+});
