@@ -284,7 +284,11 @@ function cutPeerPower(isTarget: TargetPredicate): (context: FaultContext) => She
 }
 
 function injectAtCall(createFault: (context: FaultContext) => Fault): SweepFault['at'] {
-  return (isTarget) => injectOnce(isTarget, 'before', (context) => void injectFault(context, createFault(context)));
+  return (isTarget) =>
+    injectOnce(isTarget, 'before', (context) => {
+      injectFault(context, createFault(context));
+      return context.agent.alive ? undefined : { do: 'never' };
+    });
 }
 
 function publishNewManager({ world, agent }: FaultContext): Fault {
@@ -293,9 +297,13 @@ function publishNewManager({ world, agent }: FaultContext): Fault {
   return aptFaults.published(nodes, [{ name: 'pve-manager', to: pve === 8 ? '8.4.99' : '9.1.99' }]);
 }
 
-/** Sets the clocks forward to the end of the first window, because a run would not begin any work if the end were near. */
+/**
+ * Sets the clocks forward to the end of the first window, because a run would not begin any work if the end were near. The simulated HA
+ * status ignores the nodes' clocks and would look stale, so in a cluster with HA the process is down until then instead.
+ */
 function closeWindow({ world }: FaultContext): Fault {
-  return agentFaults.clockJumps(Math.max(0, windowEndOfDayMs - (world.timers.now() % dayMs)));
+  const leftMs = Math.max(0, windowEndOfDayMs - (world.timers.now() % dayMs));
+  return world.ha.services.all.length > 0 ? agentFaults.kill(leftMs) : agentFaults.clockJumps(leftMs);
 }
 
 function injectAtWrite(fault: Fault): SweepFault['at'] {
