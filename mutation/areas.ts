@@ -20,7 +20,12 @@ export interface Area {
 const folders = ['src/gates', 'src/engine/safety', 'src/engine/planning', 'src/engine/steps'];
 
 /** Safety decisions outside those folders. */
-const otherSources = ['src/model/plan/plan-facts.ts', 'src/web/auth/permissions.ts', 'src/stages/debian/kernel-retention.ts'];
+const otherSources = [
+  'src/model/plan/plan-facts.ts',
+  'src/model/plan/step-disruption.ts',
+  'src/web/auth/permissions.ts',
+  'src/stages/debian/kernel-retention.ts',
+];
 
 export function listAreas(): readonly Area[] {
   return [...folders.flatMap((folder) => listFiles(folder, '.ts')), ...otherSources].map((source) => {

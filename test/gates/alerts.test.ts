@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeAlertmanager, listBlockingAlerts } from '../../src/gates/alerts.ts';
+import { judgeAlertmanager, judgeAlertsDuringOutage, listBlockingAlerts } from '../../src/gates/alerts.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const alert = (labels: Record<string, string>, ...silencedBy: string[]) => ({ labels, silencedBy, startedAtMs: 0 });
@@ -21,6 +21,11 @@ for (const [title, alerts, expected] of [
   ],
 ] as const)
   test(title, () => assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, silences), expected));
+
+test('ignores an alert that proxroll has silenced if it is told to', () => {
+  const alerts = [alert({ alertname: 'Down' }, 'ours'), alert({ alertname: 'Full' })];
+  assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, silences, 'skip'), ['Full']);
+});
 
 const gate = { wait_for: ['Down'] };
 const facts = (uptimeMs: number, ...blockingAlerts: string[]) => knownValue({ uptimeMs, blockingAlerts });
@@ -68,4 +73,10 @@ test('trusts an empty list only three minutes after Alertmanager has started', (
     passes: true,
   });
   assert.equal(judgeAlertmanager(gate, facts(180_000)), undefined);
+});
+
+test('blocks only for a firing alert while guests are down, because Alertmanager may be one of them', () => {
+  assert.equal(judgeAlertsDuringOutage(facts(0, 'Down'))?.what, 'an alert is firing: Down');
+  assert.equal(judgeAlertsDuringOutage(facts(0)), undefined);
+  assert.equal(judgeAlertsDuringOutage(unknownValue('refused')), undefined);
 });

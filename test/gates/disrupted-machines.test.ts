@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { planSimulatedCluster } from '../../sim/rehearsal/compare-plans.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { listMachinesDisruptedByStep, listRestartedGuests } from '../../src/gates/disrupted-machines.ts';
+import { listGuestsDisruptedByStep, listMachinesDisruptedByStep, listRestartedGuests } from '../../src/gates/disrupted-machines.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { MachineStep, Step } from '../../src/model/plan/step.ts';
-import { mapQueryResult } from '../../src/model/query-result.ts';
+import { knownValue, mapQueryResult, unknownValue } from '../../src/model/query-result.ts';
 import { getStepDisruption } from '../../src/model/plan/step-disruption.ts';
 
 const scenario = parseScenario(
@@ -65,6 +65,39 @@ for (const [step, names, mayInterruptGuests] of nodeSteps)
 test('the end of maintenance disrupts only the HA containers that have left the node', () => {
   const guests = mapQueryResult(snapshot.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
   assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...snapshot, guests }), ['managed']);
+});
+
+test('the end of maintenance also disrupts a container that only the HA manager knows to have left', () => {
+  const withMaintenanceNode = (sid: string, maintenanceNode: string): ClusterState => ({
+    ...snapshot,
+    ha: mapQueryResult(snapshot.ha, (ha) =>
+      ha.kind === 'used' ? { ...ha, services: ha.services.map((one) => (one.sid === sid ? { ...one, maintenanceNode } : one)) } : ha,
+    ),
+  });
+  const step = nodeStep('maintenance-off');
+  const listWithoutPlan = (cluster: ClusterState) => listGuestsDisruptedByStep(step, cluster, undefined, config).map(({ name }) => name);
+  assert.deepEqual(listWithoutPlan(withMaintenanceNode('ct:206', 'pve1')), ['elsewhere']);
+  assert.deepEqual(listWithoutPlan(withMaintenanceNode('ct:206', 'pve3')), []);
+  assert.deepEqual(listWithoutPlan(withMaintenanceNode('vm:204', 'pve1')), []);
+});
+
+test("the end of maintenance does not disrupt the containers of another node's plan", () => {
+  const guests = mapQueryResult(snapshot.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
+  assert.deepEqual(listNames(nodeStep('maintenance-off', { node: 'pve3' }), { ...snapshot, guests }), []);
+});
+
+test('the end of maintenance disrupts no guest that stayed, whatever is known about HA', () => {
+  for (const ha of [unknownValue('no quorum'), knownValue({ kind: 'unused' } as const)])
+    assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...snapshot, ha }), []);
+});
+
+test('a storage server without dependants disrupts only itself', () => {
+  assert.deepEqual(listNames(machineStep('machines:shut-guests')), ['nas']);
+});
+
+test('a drain disrupts only the guests of its node if the plan lists no moves', () => {
+  const tracks = plan.tracks.map(({ out: _out, ...track }) => track);
+  assert.deepEqual(listNames(nodeStep('drain'), snapshot, { ...plan, tracks }), ['pve1', 'moves', 'stops', 'managed']);
 });
 
 test('a drain also disrupts a container that makes room on another node', () => {

@@ -90,3 +90,11 @@ test('lists every objection, and refuses if one of them is permanent', () => {
     },
   );
 });
+
+test('names the guest that provides the service', () => {
+  assert.deepEqual(assessMachineDowntime([knownValue({ kind: 'backup-server', runningTasks: 2, provider: 'ct 205 (pbs)' })]), {
+    kind: 'wait',
+    why: 'ct 205 (pbs): its backup server is running 2 tasks',
+    fix: 'wait until the backup server is idle',
+  });
+});

@@ -29,6 +29,7 @@ export function startSlowStepStartWarningTimer({ node }: Step, context: RunConte
   // This only prevents an unhandled rejection. If writing the warning to the journal fails, `stop` rethrows the error.
   warned.catch(() => undefined);
   const stop = async () => {
+    // Stryker disable next-line StringLiteral: nothing reads the reason; without one, `abort` would create a DOMException.
     timer.abort('stopped');
     await warned;
   };

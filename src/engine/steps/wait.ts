@@ -153,6 +153,7 @@ async function isEndedByRequest<T>({ purpose }: Wait<T>, waitingFor: string, con
 async function sleepUntilNextPoll<T>(ms: number, wait: Wait<T>, { waitingFor }: PendingPoll<T>, context: WaitContext): Promise<boolean> {
   const { clock } = context.runtime.ports;
   const awake = new AbortController();
+  // Stryker disable next-line StringLiteral: nothing reads the reason; without one, `abort` would create a DOMException.
   const wake = (): void => awake.abort('awake');
   context.stop.addEventListener('abort', wake);
   if (context.stop.aborted) wake();

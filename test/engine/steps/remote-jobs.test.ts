@@ -6,7 +6,6 @@ import {
   stopWatchingRemoteJob,
   type RemoteJobWaitResult,
 } from '../../../src/engine/steps/remote-jobs.ts';
-import { simulateFinishedRun } from '../../../bench/simulated-run.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { createWaitContext, waitUntil, type PollResult, type WaitContext } from '../../../src/engine/steps/wait.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
@@ -85,13 +84,33 @@ test('reports a completion only to the first caller that asks', async () => {
   assert.deepEqual([...known, checkAndClearRemoteJobFinished('pve2', 'upgrade', who)], [false, true, false, false]);
 });
 
-test('causes no listener warning in a run of more than ten nodes', async () => {
-  const warnings: string[] = [];
-  const onWarning = ({ name }: Error) => void warnings.push(name);
-  process.on('warning', onWarning);
-  const names = Array.from({ length: 12 }, (_, at) => `pve${at + 1}`);
-  await simulateFinishedRun({ nodes: Object.fromEntries(names.map((name) => [name, {}])) }, 0);
-  await new Promise((resolve) => setImmediate(resolve));
-  process.off('warning', onWarning);
-  assert.deepEqual(warnings, []);
+test('watches a job only once, and again after its end was reported', async () => {
+  const { clock, who } = waiter();
+  const startTimesMs: number[] = [];
+  const wait = (): Promise<RemoteJobWaitResult> => (startTimesMs.push(clock.elapsed()), clock.sleep(3000).then(() => 'ended'));
+  const watch = () => watchRemoteJob('pve2', 'upgrade', wait, who);
+  watch();
+  watch();
+  await clock.pass(4000);
+  watch();
+  await clock.drive(sleepUntilRemoteJobEnds(10_000, who));
+  watch();
+  assert.deepEqual(startTimesMs, [0, 4000]);
+});
+
+test('frees the SSH session of a job whose end was reported', async () => {
+  const { clock, who } = waiter();
+  const watched: string[] = [];
+  const watch = (job: string) => watchRemoteJob('pve2', job, async () => (watched.push(job), 'ended'), who);
+  for (const job of ['a', 'b', 'c', 'd']) watch(job);
+  await clock.drive(sleepUntilRemoteJobEnds(10_000, who));
+  watch('e');
+  assert.deepEqual(watched, ['a', 'b', 'c', 'd', 'e']);
+});
+
+test('knows of a completion that woke no sleeper', async () => {
+  const { clock, who } = waiter();
+  watchRemoteJob('pve2', 'upgrade', () => Promise.resolve('ended'), who);
+  await clock.pass(1);
+  assert.equal(checkAndClearRemoteJobFinished('pve2', 'upgrade', who), true);
 });

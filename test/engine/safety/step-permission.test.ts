@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import { confirmStepAllowed } from '../../../src/engine/safety/step-permission.ts';
+import { again, busyBackupServer, done, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
+
+const server = '192.0.2.9:9093';
+const hookProgram = '/usr/local/sbin/prepare';
+const world = {
+  ...threeNodeWorld,
+  alertmanager: server,
+  nodes: { ...threeNodeWorld.nodes, pve1: { ...threeNodeWorld.nodes['pve1'], files: { [hookProgram]: '#!/bin/sh\nsleep 120' } } },
+};
+const alerts = { alertmanager: { server, wait_for: ['DiskFull'] } };
+const hooks = { hooks: { prepare: { for: 'nodes', before: hookProgram } } };
+/** The harness starts on Sunday at 04:00. */
+const closedWindow = { windows: ['sat 04:00-08:00'], time_zone: 'UTC' };
+const closingWindow = { windows: ['sun 03:00-04:01'], time_zone: 'UTC' };
+
+const busyUntil = (untilS: number) => (call: Call) => (call.atS < untilS ? busyBackupServer : []);
+const planReboot = (script: Script = {}) => ScriptedStep.plan({ kind: 'reboot', world, dependencies: () => [], ...script });
+
+function fireAlert({ harness }: ScriptedStep, fromS: number, untilS: number): void {
+  const setFiring = (isFiring: boolean) => harness.world.alertmanager?.setFiring('DiskFull', 'nas', isFiring);
+  if (fromS === 0) setFiring(true);
+  else harness.after(fromS * 1000, () => setFiring(true));
+  harness.after(untilS * 1000, () => setFiring(false));
+}
+
+async function assertNeverActs(subject: ScriptedStep, outcome: string, beforeS: number): Promise<void> {
+  const [actual, atS] = await subject.execute();
+  assert.deepEqual([actual, subject.listTimesS('run'), subject.harness.listEvents('step.started')], [outcome, [], []]);
+  assert.ok(atS < beforeS, `it ended after ${atS} s`);
+}
+
+test('asks everything only once if nothing stands in the way', async () => {
+  const subject = await planReboot({ remember: () => ({}), verify: () => undefined });
+  await subject.execute();
+  assert.deepEqual(
+    subject.calls.map(({ method }) => method),
+    ['remember', 'dependencies', 'run', 'probe'],
+  );
+});
+
+const waits: Readonly<Record<string, (script: Script) => Promise<ScriptedStep>>> = {
+  'the gate': (script) => planReboot({ ...script, dependencies: busyUntil(120) }),
+  'a hook': (script) => planReboot({ ...script, config: { ...script.config, ...hooks } }),
+  'an alert': async (script) => {
+    const subject = await planReboot({ ...script, config: { ...script.config, ...alerts } });
+    fireAlert(subject, 0, 120);
+    return subject;
+  },
+};
+for (const [cause, planWait] of Object.entries(waits)) {
+  test(`checks, reads and asks the gate again after a wait for ${cause}`, async () => {
+    const subject = await planWait({ remember: ({ atS }) => ({ isFresh: atS >= 120 }), verify: () => undefined });
+    await subject.execute();
+    assert.deepEqual(
+      subject.calls.slice(-5).map(({ method, atS }) => (atS >= 120 ? method : 'too early')),
+      ['verify', 'remember', 'dependencies', 'run', 'probe'],
+    );
+    assert.deepEqual(subject.harness.listEvents('step.started')[0]?.remembered, { isFresh: true });
+  });
+
+  for (const [request, outcome] of [
+    ['pause', 'asked'],
+    ['cancel', 'CancelRequestedError'],
+  ] as const)
+    test(`neither acts nor rechecks after a ${request} during the wait for ${cause}`, async () => {
+      const subject = await planWait({ verify: () => undefined });
+      subject.harness.after(20_000, () => subject.harness.request(request));
+      await assertNeverActs(subject, outcome, cause === 'a hook' ? 130 : 27);
+      assert.deepEqual(subject.listTimesS('verify'), []);
+    });
+
+  test(`neither acts nor rechecks if the window closes during the wait for ${cause}`, async () => {
+    const subject = await planWait({ config: closingWindow, verify: () => undefined });
+    await assertNeverActs(subject, 'window.closed', cause === 'a hook' ? 130 : 66);
+    assert.deepEqual(subject.listTimesS('verify'), []);
+  });
+}
+
+for (const method of ['remember', 'dependencies'] as const)
+  test(`obeys a cancel that arrives while the handler's ${method} is running`, async () => {
+    const cancel = ({ subject }: Call) => subject.harness.request('cancel').then(() => (method === 'remember' ? {} : []));
+    await assertNeverActs(await planReboot({ [method]: cancel }), 'CancelRequestedError', 1);
+  });
+
+test('waits for an alert that began during the wait for the gate, and then asks the gate again', async () => {
+  const subject = await planReboot({
+    config: alerts,
+    dependencies: ({ atS }) => (atS < 20 || (atS > 40 && atS < 88) ? busyBackupServer : []),
+  });
+  fireAlert(subject, 12, 60);
+  await subject.execute();
+  const [atS = 0] = subject.listTimesS('run');
+  assert.ok(atS >= 88 && atS < 95, `it acted after ${atS} s`);
+});
+
+test('waits for an alert that began while a hook was running', async () => {
+  const subject = await planReboot({ config: { ...alerts, ...hooks } });
+  fireAlert(subject, 60, 200);
+  await subject.execute();
+  const [atS = 0] = subject.listTimesS('run');
+  assert.ok(atS >= 200 && atS < 210, `it acted after ${atS} s`);
+});
+
+test('runs no hook while an alert fires', async () => {
+  const subject = await planReboot({ config: { ...alerts, ...hooks, deadlines: { drain: 1 } } });
+  fireAlert(subject, 0, 600);
+  await assertNeverActs(subject, 'check.blocked', 62);
+  assert.deepEqual(
+    subject.harness.commands.filter((command) => command.includes(hookProgram)),
+    [],
+  );
+});
+
+test('does not hand a node over for manual maintenance while something depends on it', async () => {
+  await assertNeverActs(await planReboot({ kind: 'manual', dependencies: busyUntil(Infinity) }), 'reboot.unsafe', 601);
+});
+
+test('does not ask the gate for a step that takes nothing down', async () => {
+  const subject = await planReboot({ kind: 'upgrade', dependencies: busyUntil(Infinity) });
+  assert.deepEqual([await subject.execute(), subject.listTimesS('dependencies')], [['done', 0], []]);
+});
+
+test('restores service after a cancel, outside a window and during an alert, but only when the gate agrees', async () => {
+  const subject = await planReboot({ kind: 'maintenance-off', config: { ...closedWindow, ...alerts }, dependencies: busyUntil(10) });
+  fireAlert(subject, 0, 600);
+  await subject.harness.drive(subject.harness.request('cancel'));
+  assert.deepEqual(await subject.execute(), ['done', 10]);
+});
+
+test('pauses before a step that restores service, but not between its attempts', async () => {
+  const [waiting, started] = [
+    await planReboot({ kind: 'rejoin' }),
+    await planReboot({ kind: 'rejoin', probe: ({ runs }) => (runs ? done : again) }),
+  ];
+  await started.markStarted();
+  for (const { harness } of [waiting, started]) await harness.drive(harness.request('pause'));
+  await assertNeverActs(waiting, 'asked', 1);
+  assert.deepEqual(await started.execute(), ['done', 0]);
+});
+
+test('follows a reboot that is under way after a cancel and outside a window', async () => {
+  const subject = await planReboot({ config: closedWindow, probe: ({ runs }) => (runs === 0 ? notYet : done) });
+  await subject.markStarted();
+  await subject.harness.drive(subject.harness.request('cancel'));
+  assert.deepEqual(await subject.execute(), ['done', 0]);
+});
+
+test("finishes a machine's turn outside the window only if its upgrade has begun", async () => {
+  const subject = await ScriptedStep.plan({ name: 'restart', config: closedWindow, dependencies: () => [] });
+  const upgrade = await subject.harness.planStep({ name: 'upgrade' });
+  await assertNeverActs(subject, 'window.closed', 1);
+  await subject.harness.record({ type: 'step.started', step: upgrade.id, why: upgrade.why, remembered: {} });
+  assert.deepEqual(await subject.execute(), ['done', 0]);
+});
+
+test('lets a handler confirm the conditions with the journaled values, without waiting', async () => {
+  const subject = await planReboot({ dependencies: ({ memo, atS }) => (memo?.['bootId'] === 'b7' && atS === 0 ? [] : busyBackupServer) });
+  const { harness, step } = subject;
+  const confirm = () => harness.drive(confirmStepAllowed(step, harness.context));
+  await subject.markStarted({ bootId: 'b7' });
+  await confirm();
+  await harness.clock.pass(1000);
+  await assert.rejects(confirm(), /pve2 cannot be taken offline safely/);
+  await harness.drive(harness.request('cancel'));
+  await assert.rejects(confirm(), { name: 'CancelRequestedError' });
+  assert.equal(subject.nowS, 1);
+});
+
+test('waits again, without using up an attempt, if a handler finds that its step is no longer allowed', async () => {
+  const actTimesS: number[] = [];
+  const subject = await planReboot({
+    config: { attempts: { reboot: 1 } },
+    dependencies: ({ atS }) => (atS > 0 && atS < 21 ? busyBackupServer : []),
+    run: async ({ subject: { harness, step } }) => {
+      await harness.clock.sleep(10_000);
+      await confirmStepAllowed(step, harness.context);
+      actTimesS.push(subject.nowS);
+    },
+    probe: () => (actTimesS.length === 0 ? notYet : done),
+  });
+  assert.deepEqual([await subject.execute(), actTimesS], [['done', 31], [31]]);
+});

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { getStepHandler } from '../../../src/engine/steps/step-limits.ts';
+import { getStepDisruption, isDisruptiveStep, isGatedStep } from '../../../src/model/plan/step-disruption.ts';
+import type { Step } from '../../../src/model/plan/step.ts';
+import { patchRunStages } from '../../../src/stages/index.ts';
+
+const createStep = (kind: string, more: object = {}) => ({ id: kind, kind, node: 'nas', why: '', ...more }) as Step;
+const inStage = (...names: readonly string[]) => names.map((name) => `machines:${name}`);
+
+const harmlessNodeKinds = ['refresh', 'fetch', 'balancer-off', 'balancer-on', 'clean-up'];
+const restoringNodeKinds = ['guard-off', 'rejoin', 'keep-kernel', 'protect-off', 'start-osds', 'return'];
+for (const [kinds, disruption, treatment] of [
+  [[...harmlessNodeKinds, ...restoringNodeKinds], {}, 'harmless'],
+  [['maintenance-on'], { machine: 'affected', guests: 'ha-leaving' }, 'gated'],
+  [['drain'], { machine: 'affected', guests: 'evacuated' }, 'disruptive'],
+  [['upgrade'], { machine: 'affected' }, 'disruptive'],
+  [['protect', 'try-kernel', 'stop-guests', 'guard-on'], { machine: 'affected', guests: 'all' }, 'disruptive'],
+  [['reboot', 'manual'], { machine: 'down', guests: 'all' }, 'gated'],
+  [['maintenance-off'], { guests: 'ha-returning' }, 'gated'],
+  [['restart-ceph'], { machine: 'daemons' }, 'gated'],
+  [inStage('refresh', 'dnf-refresh', 'apk-refresh', 'start', 'open', 'start-guests', 'prove', 'drop-snapshot'), {}, 'harmless'],
+  [inStage('quiet'), { machine: 'affected', guests: 'dependants' }, 'disruptive'],
+  [inStage('shut-guests'), { machine: 'down', guests: 'dependants' }, 'gated'],
+  [inStage('restart', 'shut-down', 'roll-back'), { machine: 'down' }, 'gated'],
+  [inStage('upgrade', 'added-by-a-later-release'), { machine: 'affected' }, 'disruptive'],
+] as const)
+  test(`treats as ${treatment}: ${kinds.join(', ')}`, () => {
+    for (const step of kinds.map((kind) => createStep(kind)))
+      assert.deepEqual(
+        [getStepDisruption(step), isDisruptiveStep(step), isGatedStep(step)],
+        [disruption, treatment !== 'harmless', treatment === 'gated'],
+        step.kind,
+      );
+  });
+
+test('treats the steps for certificates and exporters as harmless', () => {
+  assert.deepEqual(getStepDisruption(createStep('certificates:deploy', { certificate: 'web' })), {});
+  assert.deepEqual(getStepDisruption(createStep('exporters:install', { exporter: { kind: 'node' } })), {});
+});
+
+test('every gated step of every stage reports what depends on its machine', () => {
+  const { nodes, later } = patchRunStages;
+  const kinds = [...Object.keys(nodes.steps), ...later.flatMap(({ name, steps }) => Object.keys(steps).map((step) => `${name}:${step}`))];
+  const gated = kinds.map((kind) => createStep(kind)).filter((step) => isGatedStep(step));
+  const reporting = gated.filter((step) => getStepHandler(step, patchRunStages).handler.dependencies !== undefined);
+  assert.deepEqual(reporting, gated);
+  assert.deepEqual(gated.map(({ kind }) => kind).sort(), [
+    'guests:restart',
+    'guests:roll-back',
+    'guests:shut-down',
+    'machines:restart',
+    'machines:roll-back',
+    'machines:shut-down',
+    'machines:shut-guests',
+    'maintenance-off',
+    'maintenance-on',
+    'manual',
+    'reboot',
+    'restart-ceph',
+    'unifi:restart',
+  ]);
+});
