@@ -7,7 +7,12 @@ import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { getStepRecoveryData } from '../journal/run-state.ts';
-import { ignoringCancellation, ignoringControlRequests, throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
+import {
+  ignoringCancellation,
+  ignoringControlRequests,
+  ProcessStoppedError,
+  throwIfPauseOrCancelRequested,
+} from '../lifecycle/control-requests.ts';
 import type { RunContext } from '../run-context.ts';
 import { getStepHandler } from '../steps/step-limits.ts';
 import { StepNotAllowedError } from '../steps/transient-errors.ts';
@@ -56,7 +61,7 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
  * Asks all conditions of a started step once more, without waiting. A handler calls this if it has waited itself, before it acts.
  *
  * @throws StepNotAllowedError if the executor has to wait again.
- * @throws PauseError or CancelRequestedError.
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
  */
 export async function confirmStepAllowed(step: Step, context: RunContext): Promise<void> {
   const memo = getStepRecoveryData(context.state(), step.id) ?? {};
@@ -87,6 +92,8 @@ async function findObstacle(
 async function assertNotHalted(step: Step, conditions: StepConditions, context: RunContext): Promise<void> {
   const title = formatStepTitle(step.id);
   await throwIfPauseOrCancelRequested(`the next step is "${title}"`, withAllowedRequests(conditions, context));
+  // The process is also stopped when it loses the cluster lock. It still undoes its changes, but must not begin anything new.
+  if (conditions.requests === 'pause-and-cancel' && context.stop.aborted) throw new ProcessStoppedError(step);
   if (conditions.needsOpenWindow) assertWindowOpen(`the step "${title}" was not started`, context);
 }
 

@@ -33,10 +33,11 @@ function createStoppedPause(seen: string): PauseError {
   return new PauseError('asked', { what: 'the run was asked to stop', seen, next: 'continue with: proxroll resume' });
 }
 
-function describeInterruptedStep({ step }: ProcessStoppedError, { runtime }: RunContext): string {
+function describeInterruptedStep({ step }: ProcessStoppedError, { runtime, state }: RunContext): string {
   if (step === undefined)
     return 'the run was executing a hook; if the hook command has already started, it will continue in the background';
   const { id, kind } = step;
+  if (state().steps.get(id)?.status === 'waiting') return `${id} has not been started`;
   if (getStepHandler(step, runtime.stages).traits.runsDetached === true)
     return `${id} is still running and will continue in the background`;
   // The message is conditional, because the reboot step may have been stopped during its checks, before it sent the reboot command.

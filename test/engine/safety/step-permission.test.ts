@@ -80,6 +80,25 @@ for (const [cause, planWait] of Object.entries(waits)) {
   });
 }
 
+test('begins no step once the process is stopped, unless the step restores service', async () => {
+  const [reboot, restoring] = [await planReboot(), await planReboot({ kind: 'maintenance-off' })];
+  for (const { harness } of [reboot, restoring]) harness.stop();
+  await assertNeverActs(reboot, 'ProcessStoppedError', 1);
+  assert.deepEqual(await restoring.execute(), ['done', 0]);
+});
+
+test('does not act if the gate agrees at the poll that a stopped process makes', async () => {
+  const subject = await planReboot({ dependencies: busyUntil(6) });
+  subject.harness.after(7000, () => subject.harness.stop());
+  await assertNeverActs(subject, 'ProcessStoppedError', 8);
+});
+
+test('makes no further attempt once the process is stopped', async () => {
+  const subject = await planReboot({ probe: () => ({ ...again, afterMs: 10_000 }) });
+  subject.harness.after(2000, () => subject.harness.stop());
+  assert.deepEqual([await subject.execute(), subject.listTimesS('run')], [['ProcessStoppedError', 2], [0]]);
+});
+
 for (const method of ['remember', 'dependencies'] as const)
   test(`obeys a cancel that arrives while the handler's ${method} is running`, async () => {
     const cancel = ({ subject }: Call) => subject.harness.request('cancel').then(() => (method === 'remember' ? {} : []));

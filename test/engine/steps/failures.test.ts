@@ -70,6 +70,12 @@ for (const [step, seen] of interruptions)
     assert.match(pause.reason.seen, seen);
   });
 
+test('does not claim that a step continues if the process was stopped before it began', async () => {
+  const harness = await EngineHarness.create();
+  const step = await harness.planStep({ name: 'upgrade', traits: { runsDetached: true } });
+  assert.equal(convertErrorToPause(new ProcessStoppedError(step), harness.context)?.reason.seen, 'test/lamp/upgrade has not been started');
+});
+
 test('names the guests that stay down while the process is stopped', async () => {
   const harness = await EngineHarness.create();
   const guest = { guest: 'qemu', home: 'pve2' } as const;
