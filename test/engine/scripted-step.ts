@@ -24,7 +24,8 @@ export interface Call {
 
 type Scripted<T> = (call: Call) => T | Promise<T>;
 
-export interface Script extends Pick<HarnessOptions, 'config' | 'world'>, Pick<TestStepOptions, 'name' | 'traits' | 'step' | 'pollMs'> {
+export interface Script
+  extends Pick<HarnessOptions, 'config' | 'world' | 'began'>, Pick<TestStepOptions, 'name' | 'traits' | 'step' | 'pollMs'> {
   /** Makes it a step of the node pve2, with the real traits of this kind. By default it is a step of the machine `lamp`. */
   readonly kind?: NodeStepKind;
   readonly remember?: Scripted<StepCrashRecoveryData>;
@@ -58,10 +59,10 @@ export class ScriptedStep {
 
   static async plan(script: Script = {}): Promise<ScriptedStep> {
     const subject = new ScriptedStep(script);
-    const { kind, config = {}, world = threeNodeWorld, name = 'work', traits = {}, step = {} } = script;
+    const { kind, began = {}, config = {}, world = threeNodeWorld, name = 'work', traits = {}, step = {} } = script;
     const handler = subject.#createHandler();
     const nodes = kind === undefined ? {} : { steps: { ...patchRunStages.nodes.steps, [kind]: handler } };
-    subject.harness = await EngineHarness.create({ config, world, nodes });
+    subject.harness = await EngineHarness.create({ began, config, world, nodes });
     if (kind === undefined) subject.step = await subject.harness.planStep({ ...handler, name, traits, step });
     else {
       subject.step = { id: buildNodeStepId('pve2', kind), kind, node: 'pve2', why: 'the test needs it' } as NodeStep;

@@ -8,22 +8,24 @@ const createStep = (kind: string, node = 'nas') => ({ id: kind, kind, node, why:
 /** Returns the requests that stop the step, followed by the other conditions that apply. */
 function listConditions(kind: string, situation: Partial<StepSituation> = {}): string {
   const step = createStep(kind);
-  const { requests, needsOpenWindow, waitsForAlerts, asksDisruptionGate } = getStepConditions({
+  const { requests, needsOpenWindow, needsAdmission, waitsForAlerts, asksDisruptionGate } = getStepConditions({
     step,
     restoresService: false,
     progress: 'not-started',
     startedSteps: [],
     ...situation,
   });
-  return [requests, needsOpenWindow && 'window', waitsForAlerts && 'alerts', asksDisruptionGate && 'gate'].filter(Boolean).join(' ');
+  return [requests, needsOpenWindow && 'window', needsAdmission && 'plan', waitsForAlerts && 'alerts', asksDisruptionGate && 'gate']
+    .filter(Boolean)
+    .join(' ');
 }
 
 for (const [kind, progress, restoresService, expected] of [
   ['fetch', 'not-started', false, 'pause-and-cancel'],
-  ['upgrade', 'not-started', false, 'pause-and-cancel window alerts'],
-  ['manual', 'not-started', false, 'pause-and-cancel window alerts gate'],
-  ['reboot', 'not-started', false, 'pause-and-cancel window alerts gate'],
-  ['reboot', 'started', false, 'pause-and-cancel window alerts gate'],
+  ['upgrade', 'not-started', false, 'pause-and-cancel window plan alerts'],
+  ['manual', 'not-started', false, 'pause-and-cancel window plan alerts gate'],
+  ['reboot', 'not-started', false, 'pause-and-cancel window plan alerts gate'],
+  ['reboot', 'started', false, 'pause-and-cancel window plan alerts gate'],
   ['reboot', 'under-way', false, 'none gate'],
   ['maintenance-off', 'not-started', true, 'pause gate'],
   ['maintenance-off', 'started', true, 'none gate'],
@@ -45,5 +47,5 @@ test('lets a machine finish its turn outside the window once its snapshot or upg
 test("keeps to the window after a mere check, after another machine's upgrade, and for a node", () => {
   const startedSteps = [createStep('guests:precheck'), createStep('guests:upgrade', 'web')];
   assert.equal(listConditions('guests:restart', { startedSteps }), 'pause-and-cancel window gate');
-  assert.equal(listConditions('reboot', { startedSteps: [createStep('upgrade')] }), 'pause-and-cancel window alerts gate');
+  assert.equal(listConditions('reboot', { startedSteps: [createStep('upgrade')] }), 'pause-and-cancel window plan alerts gate');
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { confirmStepAllowed } from '../../../src/engine/safety/step-permission.ts';
+import { buildTestNodePlan, buildTestPlan } from '../../plan-builders.ts';
 import { again, busyBackupServer, done, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
 
 const server = '192.0.2.9:9093';
@@ -132,6 +133,16 @@ test('runs no hook while an alert fires', async () => {
     subject.harness.commands.filter((command) => command.includes(hookProgram)),
     [],
   );
+});
+
+test('does not stop a guest that the approved plan does not name, but follows a reboot that is under way', async () => {
+  const script = { began: { approved: 'e1ff2239af0f' }, config: { guests: { by_vmid: { 102: 'shutdown' } } } };
+  const [waiting, started] = [await planReboot(script), await planReboot({ ...script, probe: ({ runs }) => (runs === 0 ? notYet : done) })];
+  for (const { harness } of [waiting, started])
+    await harness.record({ type: 'plan.made', plan: buildTestPlan({ tracks: [buildTestNodePlan()] }) });
+  await assertNeverActs(waiting, 'plan.moved', 1);
+  await started.markStarted();
+  assert.deepEqual(await started.execute(), ['done', 0]);
 });
 
 test('does not hand a node over for manual maintenance while something depends on it', async () => {

@@ -24,7 +24,10 @@ for (const [title, doneAtMs, expected] of [
     const clock = new VirtualClock();
     const delaysMs = [2000, 5000];
     const timesMs: number[] = [];
-    const work = async (): Promise<number | undefined> => (timesMs.push(clock.elapsed()), delaysMs.shift());
+    const work = async (): Promise<number | undefined> => {
+      assert.ok(timesMs.push(clock.elapsed()) <= 3);
+      return delaysMs.shift();
+    };
     await clock.drive(repeatInBackground(clock, 1000, abortAfter(doneAtMs, clock), work));
     assert.deepEqual(timesMs, expected);
   });

@@ -215,3 +215,14 @@ for (const [title, traits, expected] of [
     subject.harness.after(2000, () => subject.harness.request('cancel'));
     assert.deepEqual(await subject.execute(), expected);
   });
+
+test("reports the machine's last error if the step times out before it has started", async () => {
+  const subject = await ScriptedStep.plan({ pollMs: 300_000, remember: () => failToConnect() });
+  assert.deepEqual([await subject.execute(), subject.pause?.reason.seen], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
+});
+
+test('pauses before a step that restores service', async () => {
+  const subject = await ScriptedStep.plan({ traits: { restoresNode: true } });
+  await subject.harness.drive(subject.harness.request('pause'));
+  assert.deepEqual([await subject.execute(), subject.calls], [['asked', 0], []]);
+});

@@ -54,6 +54,11 @@ for (const [title, probe, timeoutS] of extensions)
     assert.deepEqual(await subject.execute(), ['upgrade.deadline', timeoutS]);
   });
 
+test('reports the last error if the step times out while its machine does not answer', async () => {
+  const subject = await ScriptedStep.plan({ pollMs: 300_000, probe: () => failToConnect() });
+  assert.deepEqual([await subject.execute(), subject.pause?.reason.seen], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
+});
+
 test('pauses when a node has not answered for deadlines.rejoin, counted from its last answer', async () => {
   const subject = await ScriptedStep.plan({
     kind: 'upgrade',
