@@ -53,10 +53,15 @@ export function findStepBegunWhile(
   disruptions: readonly Disruption[],
   history: RunHistory,
 ): Disruption | undefined {
+  // An alert can end and fire again within seconds, and the run may have asked in between.
+  const isForbiddenThroughout = (fromMs: number, toMs: number): boolean => {
+    for (let atMs = toMs; atMs > fromMs; atMs -= 1000) if (!isForbiddenAt(atMs)) return false;
+    return isForbiddenAt(fromMs);
+  };
   return disruptions.find(({ command, decidedAtMs }) => {
-    if (!isForbiddenAt(command.atMs) || !isForbiddenAt(decidedAtMs)) return false;
+    if (!isForbiddenThroughout(decidedAtMs, command.atMs)) return false;
     const beganMs = findStepStartMs(command, history);
-    return beganMs === undefined || (isForbiddenAt(beganMs) && isForbiddenAt(beganMs - commandLatencyMs));
+    return beganMs === undefined || isForbiddenThroughout(beganMs - commandLatencyMs, beganMs);
   });
 }
 
