@@ -2,7 +2,7 @@
 import type { AlertmanagerConfig } from '../config/sections/alertmanager.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { Finding } from '../model/run/finding.ts';
-import { silenceAuthor, type AlertmanagerFacts, type FiringAlert, type StoredSilence } from '../model/run/silence.ts';
+import { silenceAuthor, type AlertmanagerFacts, type FiringAlert, type StoredSilence, type DesiredSilence } from '../model/run/silence.ts';
 import { formatShortList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 
@@ -12,19 +12,19 @@ const maxAlertTitleLength = 200;
 
 /**
  * Returns the titles of the firing alerts that have one of these names. An alert that a person has silenced is left out. An alert that is
- * only inhibited is included.
+ * only inhibited, or silenced by proxroll itself, is included.
  *
- * @param silencedByRun - What to do with an alert that only proxroll's own silences hide.
+ * @param expected - The silences of the guests that the run has shut down. The alerts that they hide are the run's own doing.
  */
 export function listBlockingAlerts(
   names: readonly string[],
   alerts: readonly FiringAlert[],
   silences: readonly StoredSilence[],
-  silencedByRun: 'include' | 'skip' = 'include',
+  expected: readonly DesiredSilence[] = [],
 ): readonly string[] {
-  const hidingIds = new Set(
-    silences.filter(({ createdBy }) => silencedByRun === 'skip' || createdBy !== silenceAuthor).map(({ id }) => id),
-  );
+  const isHiding = ({ createdBy, comment }: StoredSilence) =>
+    createdBy !== silenceAuthor || expected.some((own) => own.comment === comment);
+  const hidingIds = new Set(silences.filter(isHiding).map(({ id }) => id));
   const titles = alerts
     .filter(({ labels, silencedBy }) => names.some((name) => name === labels['alertname']) && !silencedBy.some((id) => hidingIds.has(id)))
     .map(({ labels: { alertname, instance } }) => `${alertname}${instance === undefined ? '' : ` (${instance})`}`);

@@ -22,9 +22,11 @@ for (const [title, alerts, expected] of [
 ] as const)
   test(title, () => assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, silences), expected));
 
-test('ignores an alert that proxroll has silenced if it is told to', () => {
-  const alerts = [alert({ alertname: 'Down' }, 'ours'), alert({ alertname: 'Full' })];
-  assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, silences, 'skip'), ['Full']);
+test('ignores an alert that the silence of a stopped guest hides, but not one that another silence of the run hides', () => {
+  const guest = { id: 'guest', createdBy: 'proxroll', comment: 'vm 102', startsAt: '' };
+  const alerts = [alert({ alertname: 'Down' }, 'guest'), alert({ alertname: 'Full' }, 'ours')];
+  const expected = ['vm 102', 'vm 103'].map((comment) => ({ comment, matchers: [] }));
+  assert.deepEqual(listBlockingAlerts(['Down', 'Full'], alerts, [...silences, guest], expected), ['Full']);
 });
 
 const gate = { wait_for: ['Down'] };

@@ -4,7 +4,7 @@ import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
 import { listBlockingAlerts } from '../../gates/alerts.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
-import type { AlertmanagerFacts } from '../../model/run/silence.ts';
+import type { AlertmanagerFacts, DesiredSilence } from '../../model/run/silence.ts';
 import type { Runtime } from '../runtime.ts';
 
 type AlertmanagerRuntime = Pick<Runtime, 'config' | 'ports' | 'logins'>;
@@ -28,17 +28,18 @@ export function connectToAlertmanager({ config, logins, ports }: AlertmanagerRun
  * Reads which of the named alerts are firing, and how long Alertmanager has been running.
  *
  * @param names - The names of the alerts to look for.
+ * @param expected - The silences whose alerts are left out.
  */
 export async function readAlertmanagerFacts(
   names: readonly string[],
   runtime: AlertmanagerRuntime,
-  silencedByRun: 'include' | 'skip' = 'include',
+  expected: readonly DesiredSilence[] = [],
 ): Promise<QueryResult<AlertmanagerFacts>> {
   try {
     const client = connectToAlertmanager(runtime);
     const askedAtMs = runtime.ports.clock.now();
     const blockingAlerts =
-      names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences(), silencedByRun);
+      names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences(), expected);
     // Alertmanager forgets its alerts when it restarts. Its start time is read after the alerts, so that a restart between the two requests
     // is noticed and an empty alert list is not trusted.
     return knownValue({ blockingAlerts, uptimeMs: askedAtMs - (await client.readStartTimeMs()) });

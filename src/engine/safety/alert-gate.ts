@@ -7,6 +7,7 @@ import { readAlertmanagerFacts } from '../alertmanager/connection.ts';
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import type { Obstacle } from './obstacles.ts';
+import type { DesiredSilence } from '../../model/run/silence.ts';
 
 /** Alertmanager may run in a guest that the previous node's reboot has restarted, so it gets some time to come back. */
 const unreachableTimeoutMs = 10 * 60_000;
@@ -18,10 +19,11 @@ const outageTimeoutMs = 2 * 60_000;
  *
  * @param areGuestsDown - True if the run has shut guests down for the work that is about to continue.
  */
-export async function findAlertObstacle(areGuestsDown: boolean, { runtime }: RunContext): Promise<Obstacle | undefined> {
+export async function findAlertObstacle(areGuestsDown: boolean, context: RunContext): Promise<Obstacle | undefined> {
+  const { runtime } = context;
   const settings = getAlertmanagerConfig(runtime.config);
   if (settings === undefined || settings.wait_for.length === 0) return undefined;
-  const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? 'skip' : 'include');
+  const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? listSilencesOfStoppedGuests(context) : []);
   const blocker = areGuestsDown ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
   if (blocker === undefined) return undefined;
   const { what, seen, next } = blocker;
@@ -33,6 +35,13 @@ export async function findAlertObstacle(areGuestsDown: boolean, { runtime }: Run
     timeoutMs: facts.known ? alertTimeoutMs : unreachableTimeoutMs,
     pause: new PauseError('check.blocked', { what, seen, next: `${next}; then: proxroll resume` }),
   };
+}
+
+function listSilencesOfStoppedGuests(context: RunContext): readonly DesiredSilence[] {
+  const { loans: changes } = context.state();
+  const stopped = listVmidsAwaitingStart(changes);
+  const titles = changes.flatMap((change) => ('vmid' in change && stopped.includes(change.vmid) ? change.title : []));
+  return changes.flatMap((change) => (change.kind === 'silence' && titles.includes(change.subject) ? change.silences : []));
 }
 
 /** Returns true if the run has shut down a guest for this node, and has not started it again yet. */

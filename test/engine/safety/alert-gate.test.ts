@@ -42,16 +42,25 @@ test('waits for an unreachable Alertmanager, unless it may be one of the guests 
   assert.deepEqual(await judge(), ['alertmanager 10', undefined]);
 });
 
-test("counts an alert that the run has silenced, unless the run's own shutdowns may have caused it", async () => {
-  const { harness, alertmanager, judge } = await connect();
-  const matchers = [{ name: 'instance', value: 'nas', isRegex: false, isEqual: true }];
-  const startsAtMs = harness.clock.now();
-  alertmanager.silences.push({ id: 's1', matchers, createdBy: 'proxroll', comment: '', startsAtMs, endsAtMs: startsAtMs + 600_000 });
-  alertmanager.setFiring('DiskFull', 'nas', true);
-  assert.deepEqual(await judge(), ['alert 45', undefined]);
-});
-
 const guest = { vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2' } as const;
+
+const silenced: readonly (readonly [subject: string, change: TemporaryChange, whileDown: string | undefined])[] = [
+  ['vm 102 (db)', { kind: 'guest-stopped', ...guest }, undefined],
+  ['vm 102 (db)', { kind: 'guest-moved', ...guest, to: 'pve3' }, 'alert 2'],
+  ['pve2', { kind: 'guest-stopped', ...guest }, 'alert 2'],
+];
+for (const [subject, change, whileDown] of silenced)
+  test(`${whileDown === undefined ? 'ignores' : 'counts'} an alert that the silence of ${subject} hides, after ${change.kind}`, async () => {
+    const { harness, alertmanager, judge } = await connect();
+    const matchers = [{ name: 'instance', value: 'nas', isRegex: false, isEqual: true }];
+    const startsAtMs = harness.clock.now();
+    alertmanager.silences.push({ id: 's1', matchers, createdBy: 'proxroll', comment: 'c', startsAtMs, endsAtMs: startsAtMs + 600_000 });
+    const silence = { kind: 'silence', node: 'pve1', subject, turn: 'pve2', server, silences: [{ comment: 'c', matchers }] } as const;
+    await harness.record({ type: 'loan.taken', loan: change }, { type: 'loan.taken', loan: silence });
+    alertmanager.setFiring('DiskFull', 'nas', true);
+    assert.deepEqual(await judge(), ['alert 45', whileDown]);
+  });
+
 const changes: readonly (readonly [title: string, TemporaryChange, nodes: readonly string[]])[] = [
   ['a stopped guest', { kind: 'guest-stopped', ...guest }, ['pve2']],
   ['a guest that HA has stopped', { kind: 'ha-stopped', ...guest, requested: 'started' }, ['pve2']],
