@@ -26,7 +26,7 @@ import {
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
 import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { executeHookCommand, findLastHookExecution, retryLocalCommand } from './execute-hook.ts';
@@ -56,6 +56,8 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext, 
     const isDue = before !== undefined && !hasHookConsented(last, subject.turn, countResumedPauses(context.state()));
     const isNewAfter = after !== undefined && !isJournaled(after, context);
     if (isDue || isNewAfter) hasRun = (await retryFailedAfterHooks(hook, subject, context)) || hasRun;
+    // A "before" command may take its machine out of service. Only those of a rollback, which are not retried, still run after a request.
+    if (isDue && mayRetry) await throwIfPauseOrCancelRequested(`the next step is ${formatHookTitle(before)}`, context);
     if (isDue) await assertProgramTrusted(before, context);
     if (isNewAfter) {
       await assertProgramTrusted(after, context);

@@ -156,11 +156,14 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
       votes: await context.runtime.stages.nodes.readVotes(context),
     }),
   });
-  if (pause.code !== 'asked' && (await context.readControlRequest()) === 'stop') return finishCancellation(context);
-  await clearControlRequest(context.runtime.ports.store);
+  const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
+  if (!(await isCancelRequested())) await clearControlRequest(context.runtime.ports.store);
+  else if (!context.stop.aborted) return finishCancellation(context);
   await executeRevertSteps(context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted), context);
   await endDisruptionsAtPause(context);
-  await removeResumeMarker(context.runtime.ports.store);
+  // A cancellation may also have arrived meanwhile. A process that is being stopped leaves it, with the resume marker, to the next one.
+  if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);
+  else if (!context.stop.aborted) return finishCancellation(context);
   return { kind: 'paused', state: journal.state };
 }
 

@@ -165,6 +165,8 @@ function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages, ma
 
 async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
   const { store, clock, shell } = runtime.ports;
+  // A request left over from an earlier run must not affect this run. Any later one is meant for it.
+  await clearControlRequest(store);
   await releaseLockOfEndedDrain(runtime);
   const decision = await waitUntilRunMayStart(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
@@ -201,7 +203,6 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
     const journal = await Journal.begin(store, clock, began);
     journal.listen(options.onEvent);
     options.onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
-    await clearControlRequest(store);
     await writeResumeMarker(store, run);
     await clearLastStartAttempt(store);
     await deleteOldRuns(store, { keep: runtime.config.keep_runs, beforeMs: clock.now() - runtime.config.keep_days * 86_400_000 });

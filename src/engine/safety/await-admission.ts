@@ -67,8 +67,6 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
     return admitRun({ trigger, config: runtime.config, wait, ...facts });
   };
 
-  // A pause or cancel request left over from an earlier run must not affect this run.
-  if (trigger.kind === 'timer') await clearControlRequest(store);
   let observation = await observe(runtime, options);
   // An `--accept` id is recorded only if it matches a reported finding, and some findings appear only after the package lists are
   // refreshed. If an id has no match yet, the lists are therefore refreshed and the cluster is checked again.

@@ -53,7 +53,7 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
   };
   // The alerts come before the hooks, so that a hook does not take its machine out of service for the whole wait.
   const hasWaited = await waitFor(undefined);
-  const hasHookRun = await beginStepDisruptions(step, context);
+  const hasHookRun = await beginStepDisruptions(step, withAllowedRequests(conditions, context));
   return confirm(hasWaited || hasHookRun);
 }
 

@@ -103,12 +103,6 @@ for (const [what, reported, refreshes] of acceptances)
     assert.equal(await readNewestFullPlan(store), undefined);
   });
 
-test('lets the timer begin in spite of a request that an earlier run left behind', async () => {
-  const { harness, start, countRefreshes } = await createStart(anyPlan);
-  await harness.drive(harness.request('cancel'));
-  assert.deepEqual([summarize(await start(timer)), countRefreshes()], [['begin', undefined], 0]);
-});
-
 test('refuses the timer a plan until it is approved, and then binds the run to it', async () => {
   const { harness, store, start } = await createStart(approvedPlans);
   const refusal = await start(timer);
