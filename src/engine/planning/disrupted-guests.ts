@@ -21,6 +21,7 @@ export function listGuestsDisruptedBySteps(
   config: Config,
 ): readonly DisruptedGuest[] {
   const vmids = new Set(steps.flatMap((step) => listMachinesDisruptedByStep(step, cluster, plan, config)).map(({ guest }) => guest?.vmid));
+  // Stryker disable next-line MethodExpression: the filter only narrows the type, because no other step has a guest.
   for (const step of steps.filter(isMachineStep)) vmids.delete(step.guest?.vmid);
   const guests = valueOrDefault(cluster.guests, []).filter(({ vmid }) => vmids.has(vmid));
   return sortByVmid(

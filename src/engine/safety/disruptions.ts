@@ -61,7 +61,8 @@ async function onDisruptionsEnd(
   const getUnsuccessfulOutcome = (turn: string) => (getOutcome(turn) === 'success' ? undefined : getOutcome(turn));
   if (context.state().loans.some(({ kind }) => kind === 'hook')) await endSilences(getUnsuccessfulOutcome, context);
   const getHookOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> => {
-    const outcome = subject.kind === 'run' ? undefined : getOutcome(subject.turn);
+    if (subject.kind === 'run') return undefined;
+    const outcome = getOutcome(subject.turn);
     return outcome === 'success' ? getOutcomeAfterSuccessfulTurn(subject, context) : outcome;
   };
   const failures = await runAfterHooks(getHookOutcome, context);
@@ -70,9 +71,8 @@ async function onDisruptionsEnd(
 }
 
 /** A turn can end successfully although one of the guests that it stopped has not recovered. */
-async function getOutcomeAfterSuccessfulTurn(subject: HookSubject, context: RunContext): Promise<DisruptionOutcome> {
-  const vmid = subject.kind === 'guest' ? subject.guest?.vmid : undefined;
-  return vmid === undefined || (await hasGuestRecovered(vmid, context)) ? 'success' : 'failed';
+async function getOutcomeAfterSuccessfulTurn({ guest }: DisruptedMachine, context: RunContext): Promise<DisruptionOutcome> {
+  return guest === undefined || (await hasGuestRecovered(guest.vmid, context)) ? 'success' : 'failed';
 }
 
 /**

@@ -132,7 +132,8 @@ test('a bound run restarts only the Ceph daemons that its plan or a planned rebo
 test('a pause for the packages of several machines says which machine gets which', async () => {
   const harness = await createRun(buildTestPlan({ machines: [buildTestMachinePlan()] }));
   const revised = { ...node(withRemoval), machines: [buildTestMachinePlan({ set: buildPackageSet() })] };
-  const { reason } = await harness.driveToPause(admitRevisedPlan(revised, harness.context));
+  const { code, reason } = await harness.driveToPause(admitRevisedPlan(revised, harness.context));
+  assert.equal(code, 'plan.moved');
   assert.equal(reason.what, 'the pending updates on pve2 and ct 201 (dns) have changed since the plan was made');
   assert.equal(reason.seen, 'pve2: added: -libold1; no longer pending: none; ct 201 (dns): added: nano=8.4-2; no longer pending: none');
 });

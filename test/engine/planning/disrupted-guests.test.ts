@@ -4,7 +4,8 @@ import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
 import { listGuestsDisruptedBySteps } from '../../../src/engine/planning/disrupted-guests.ts';
-import type { MachineStep } from '../../../src/model/plan/step.ts';
+import type { MachineStep, Step } from '../../../src/model/plan/step.ts';
+import { unknownValue } from '../../../src/model/query-result.ts';
 import { buildTestPlan } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
@@ -31,3 +32,10 @@ for (const [title, machine] of [
     const step = { id: 'id', kind: 'machines:shut-guests', why: '', awaited: '', dependants: [caGuest], ...machine } as MachineStep;
     assert.deepEqual(listGuestsDisruptedBySteps([step], buildTestPlan(), context.getClusterState(), runtime.config), [ca]);
   });
+
+test('names no guest if the guests cannot be listed', async () => {
+  const { context, runtime } = await EngineHarness.create({ world });
+  const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
+  const cluster = { ...context.getClusterState(), guests: unknownValue('no quorum') };
+  assert.deepEqual(listGuestsDisruptedBySteps([drain], buildTestPlan(), cluster, runtime.config), []);
+});

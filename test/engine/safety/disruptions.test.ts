@@ -123,10 +123,10 @@ test('runs the hook of a guest that the step did not foresee', async () => {
 });
 
 test('asks the cluster nothing if only the whole run has hooks', async () => {
-  const { harness, begin } = await createRun({ hooks: { run: aroundRun } });
+  const { harness, begin } = await createRun({ hooks: { run: aroundRun } }, hideDnsName(Infinity));
   await harness.clock.pass(120_000);
   assert.equal(await begin(nodeStep('reboot')), false);
-  assert.equal(await harness.drive(beginGuestDisruption({ ...getGuest(harness, 120), name: '' }, 'pve2', harness.context)), false);
+  assert.equal(await harness.drive(beginGuestDisruption(getGuest(harness, 120), 'pve2', harness.context)), false);
   assert.deepEqual(harness.commands, []);
 });
 
@@ -201,6 +201,22 @@ test('runs the hook of a guest that has no name after a minute', async () => {
   const { harness, begin } = await createRun({ hooks: { guests: aroundGuests } }, hideDnsName(Infinity));
   await begin(dnsStep('upgrade'));
   assert.deepEqual([takeActions(harness), Math.floor(harness.elapsedMs / 60_000)], [['before ct 120'], 1]);
+});
+
+test("does not pause the run if the process is stopped while it waits for a guest's name", async () => {
+  const { harness, begin } = await createRun({ alertmanager }, hideDnsName(Infinity));
+  harness.stop();
+  assert.equal(await begin(dnsStep('upgrade')), false);
+  assert.ok(harness.elapsedMs < 5000);
+});
+
+test('ends the silences of all turns together if no hook can delay them', async () => {
+  const { harness, begin } = await createRun({ alertmanager });
+  for (const node of ['pve2', 'pve3']) await begin(nodeStep('upgrade', node));
+  await harness.record(done('pve3', { failed: true }));
+  takeActions(harness);
+  await harness.drive(endAllDisruptions(harness.context));
+  assert.deepEqual(takeActions(harness), ['unsilence pve2', 'unsilence pve3']);
 });
 
 for (const [outcome, actions] of [
