@@ -16,6 +16,8 @@ type ProvidedService =
   | { readonly kind: 'quorum'; readonly remainingVotes: number; readonly requiredVotes?: number }
   /** The machine is a DNS server. `peers` are the other name servers of the node that runs proxroll. */
   | { readonly kind: 'dns'; readonly peers: readonly { readonly address: string; readonly answers: boolean }[] }
+  /** The guest is a name server that a node's turn would interrupt. `outage` says why no other one can stand in for it, if none can. */
+  | { readonly kind: 'name-server'; readonly outage?: MachineDowntimeBlocker }
   /** Ceph daemons are about to stop. `daemons` names them, and `safety` is the answer of Ceph's `ok-to-stop` command. */
   | { readonly kind: 'ceph'; readonly daemons: string; readonly safety: CephStopSafety }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
@@ -100,6 +102,7 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       const why = `its backup server is running ${pluralize(dependency.runningTasks, 'task')}`;
       return [{ why, fix: 'wait until the backup server is idle', transient: true }];
     }
+    case 'name-server':
     case 'network':
       return dependency.outage === undefined ? [] : [dependency.outage];
   }
